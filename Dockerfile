@@ -13,8 +13,9 @@ ENV REVISION=${REVISION}
 RUN npm run build && node scripts/sbom.mjs manifests /bundled && mkdir /state
 # COPY keeps the modes of the checkout, which the image's user cannot read after a clone with umask 027. COPY --chmod=644
 # is no remedy, because BuildKit also gives that mode to the directories that it creates.
-COPY LICENSE docs/runbooks.md ./
-RUN chmod 644 package.json LICENSE runbooks.md && chmod -R a+rX dist /bundled
+COPY LICENSE ./
+COPY docs ./docs
+RUN chmod 644 package.json LICENSE && chmod -R a+rX dist docs /bundled
 
 # Kerberos support: the npm package, compiled for the target platform, and MIT's kinit and kvno with their libraries.
 FROM node:24-trixie-slim AS kerberos
@@ -66,8 +67,8 @@ COPY --from=build /app/dist ./dist
 COPY --from=build /bundled ./bundled
 COPY --from=build /app/LICENSE ./
 COPY --from=kerberos /files /
-# Served as /runbook.
-COPY --from=build /app/runbooks.md ./docs/runbooks.md
+# Served as /runbook and /docs/.
+COPY --from=build /app/docs ./docs
 # Strimzi's operator starts its exporter with this path.
 COPY --chmod=755 deploy/strimzi/kafka_exporter_run.js /opt/kafka-exporter/kafka_exporter_run.sh
 # Checks the exporter process, not Kafka: restarting the exporter does not fix a Kafka outage.

@@ -2,7 +2,6 @@
  * Wires up the process: the web servers with their certificates and users, the watched clusters, the reload, and their
  * start and stop order.
  */
-import { readFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { familiesOf, type ClusterView } from './server/cluster.ts'
 import { isSame } from './config/comparison.ts'
@@ -22,6 +21,7 @@ import { Renewal, renewalIntervalMs } from './server/reload/renewal.ts'
 import { applicable, clustersOf } from './server/reload/restart-only.ts'
 import { portRules, rolesText, type AccessPolicy, type WebhookAccess } from './outputs/web/http/access.ts'
 import { passwordCheckOf, serverTlsOf } from './server/web-access.ts'
+import { readManual } from './server/manual.ts'
 import { createWebPort, type WebPort } from './server/web-port.ts'
 import { startComparer } from './outputs/web/http/bcrypt.ts'
 import type { Authenticate, RenderOptions, WebDeps } from './outputs/web/contract.ts'
@@ -212,7 +212,7 @@ function fleetWebServers(
   })
 }
 
-type CommonDeps = Pick<WebDeps, 'telemetryPath' | 'contentType' | 'runbook' | 'auth' | 'access' | 'onError'>
+type CommonDeps = Pick<WebDeps, 'telemetryPath' | 'contentType' | 'runbook' | 'manual' | 'auth' | 'access' | 'onError'>
 
 interface Handlers {
   readonly pages: (common: CommonDeps) => RequestListener
@@ -235,7 +235,7 @@ function listeners(config: Config, logger: Logger, { server, service, ...handler
     access,
     telemetryPath: web.telemetryPath,
     contentType,
-    runbook: readRunbook(),
+    ...readManual(new URL('../docs/', import.meta.url)),
     auth: auth && ((authorization) => auth?.(authorization) ?? Promise.resolve('denied')),
     onError,
   }
@@ -297,14 +297,5 @@ function webhookAccessOf(started: Config, newest: Config): WebhookAccess {
     token: (newest.evictions ?? started.evictions)?.token,
     verifiesCertificates: started.evictions?.tls.ca !== undefined,
     allowsRemoteChanges: newest.web.roles.allowsRemoteChanges,
-  }
-}
-
-/** Returns undefined if the installation does not include docs/. */
-function readRunbook(): string | undefined {
-  try {
-    return readFileSync(new URL('../docs/runbooks.md', import.meta.url), 'utf8')
-  } catch {
-    return undefined
   }
 }

@@ -1,6 +1,6 @@
 /** The states in which the pages are tested and photographed, and the web server's dependencies for each of them. */
-import { readFileSync } from 'node:fs'
 import { viewOf } from '../../src/server/cluster.ts'
+import { readManual } from '../../src/server/manual.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { Journal } from '../../src/answers/journal/journal.ts'
 import { createLogger } from '../../src/answers/journal/logger.ts'
@@ -11,7 +11,7 @@ import { depsWith } from './web-deps.ts'
 import { SimulatedCluster, type ClusterSize } from './simulated-cluster.ts'
 import type { TestStore } from './state.ts'
 
-const runbook = readFileSync(new URL('../../docs/runbooks.md', import.meta.url), 'utf8')
+const manual = readManual(new URL('../../docs/', import.meta.url))
 
 /** The exporter's real view of a store. Changes and incidents are recorded from this call on. */
 export function depsOf({ store }: TestStore, name = 'payments'): WebDeps {
@@ -22,7 +22,10 @@ export function depsOf({ store }: TestStore, name = 'payments'): WebDeps {
   const { recorder } = new IncidentLog(store)
   const logger = createLogger({ level: 'error', format: 'json' })
   const build = { version: '0.1.0', revision: '', node: process.version }
-  return depsWith({ ...viewOf(loaded.config, store, logger, build, changes, undefined, undefined, recorder), runbook })
+  return depsWith({
+    ...viewOf(loaded.config, store, logger, build, changes, undefined, undefined, recorder),
+    ...manual,
+  })
 }
 
 type Play = (cluster: SimulatedCluster) => unknown

@@ -2,16 +2,18 @@
 import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import { alertKeyOf, isFiring } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
+import { runbookPathOf } from '../../model/text/runbook-link.ts'
 import { truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { severityOf } from '../../engine/tracking/faults/alerts.ts'
 import { verdictOnGroup } from '../../engine/questions/groups/states.ts'
 import { diagnosisLabels } from './group-diagnosis.ts'
-import type { GroupAlertsStatus } from './status-json.ts'
+import type { GroupAlert, GroupAlertsStatus } from './status-json.ts'
 
 const maxGroups = 5
 
-export function groupAlertsOf(state: State, { alerts, known }: Decisions): GroupAlertsStatus | undefined {
+/** Group id -> its alerts. The groups, and the alerts of each, are in the order of their urgency. */
+export function alertsByGroup({ alerts, known }: Decisions): ReadonlyMap<string, readonly GroupAlert[]> {
   const decided = new Map(known.map((decision) => [alertKeyOf(decision), decision.state]))
   const open = [...alerts.any, ...alerts.all].flatMap((alert) => {
     const id = alert.labels['consumergroup']
@@ -22,18 +24,24 @@ export function groupAlertsOf(state: State, { alerts, known }: Decisions): Group
       ? []
       : { id, alert: alert.name, state: is, severity: severityOf(alert), isResolving: alert.holds === false }
   })
-  if (open.length === 0) return undefined
-  const rank = (each: (typeof open)[number]): number =>
+  const rank = (each: GroupAlert): number =>
     4 * Number(each.isResolving) + 2 * Number(each.state === 'pending') + Number(each.severity !== 'critical')
   open.sort((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
-  const groups = [...groupBy(open, ({ id }) => id).values()].flatMap(([worst]) => worst ?? [])
-  const firing = groups.filter((group) => group.state === 'firing').length
-  const worst = groups.slice(0, maxGroups).map(({ isResolving, ...group }) => ({
+  return groupBy(open, ({ id }) => id)
+}
+
+export function groupAlertsOf(state: State, decisions: Decisions): GroupAlertsStatus | undefined {
+  const groups = [...alertsByGroup(decisions).values()].flatMap(([worst]) => worst ?? [])
+  if (groups.length === 0) return undefined
+  const firing = groups.filter((group) => group.state === 'firing')
+  const worst = groups.slice(0, maxGroups).map((group) => ({
     ...group,
     id: truncate(group.id),
-    label: isResolving
+    runbookPath: runbookPathOf(group.alert),
+    label: group.isResolving
       ? 'about to resolve'
       : diagnosisLabels[verdictOnGroup(state, group.id)?.diagnosis.kind ?? 'unknown'],
   }))
-  return { firing, pending: groups.length - firing, worst }
+  const resolving = firing.filter(({ isResolving }) => isResolving).length
+  return { firing: firing.length, pending: groups.length - firing.length, resolving, worst }
 }

@@ -38,6 +38,7 @@ export interface StatusSection {
     | 'changes'
     | 'notes'
     | 'logs'
+    | 'runbook'
   readonly title: string
   readonly lines: readonly SectionLine[]
   /** Says how many lines were left out, such as `3 more`. Empty if the section is complete. */
@@ -264,7 +265,8 @@ export function migrationSentences({ migration }: Pick<Status, 'migration'>): re
   return migration === undefined ? [] : [migration.text, `Next: ${migration.next}`, ...migration.notKnown]
 }
 
-export function groupAlertsTitle({ firing, pending }: GroupAlertsStatus): string {
+export function groupAlertsTitle({ firing, pending, resolving }: GroupAlertsStatus): string {
   if (firing === 0) return `${count(pending, 'consumer group')} with a pending alert`
-  return `${count(firing, 'consumer group')} alerting${pending > 0 ? `, ${pending} more pending` : ''}`
+  const recovered = resolving > 0 ? ` (${resolving === firing ? '' : `${resolving} `}already recovered)` : ''
+  return `${count(firing, 'consumer group')} alerting${recovered}${pending > 0 ? `, ${pending} more pending` : ''}`
 }

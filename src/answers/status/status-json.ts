@@ -82,7 +82,7 @@ export interface Brief {
   readonly action: string
   /** The advice of a headline without steps, if it does not fit on that line. */
   readonly lead: string
-  readonly steps: readonly Pick<StepStatus, 'text' | 'why'>[]
+  readonly steps: readonly Pick<StepStatus, 'text' | 'why' | 'runbook' | 'runbookPath'>[]
   /** The cautions (what not to do) and forecasts that belong to no single step. */
   readonly remark: string
   /** The parts of the findings that neither the headline nor the steps have said. */
@@ -101,6 +101,10 @@ export interface StepStatus {
   readonly text: string
   /** The reason for the step, and its cautions, as sentences. */
   readonly why: string
+  /** The name of this kind of step, which is the heading of its section in the runbook. */
+  readonly runbook: string
+  /** The path of that section below the exporter's URL. */
+  readonly runbookPath: string
 }
 
 export interface ClusterStatus {
@@ -142,13 +146,19 @@ export interface GroupProblemStatus {
 export interface GroupAlertsStatus {
   readonly firing: number
   readonly pending: number
-  readonly worst: readonly {
-    readonly id: string
-    readonly alert: string
-    readonly state: 'firing' | 'pending'
-    readonly severity: 'critical' | 'warning'
-    readonly label: string
-  }[]
+  /** The part of `firing` whose problem has ended. */
+  readonly resolving: number
+  readonly worst: readonly (GroupAlert & { readonly label: string; readonly runbookPath: string })[]
+}
+
+export interface GroupAlert {
+  /** The group's id. */
+  readonly id: string
+  readonly alert: string
+  readonly state: 'firing' | 'pending'
+  readonly severity: 'critical' | 'warning'
+  /** The problem has ended, and the alert keeps firing for a while in case it returns. */
+  readonly isResolving: boolean
 }
 
 export interface ConsumerLagStatus {

@@ -4,6 +4,7 @@
  */
 import type { OptionName } from '../../model/text/option-names.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
+import { runbookPathOf } from '../../model/text/runbook-link.ts'
 import { wordCount } from '../../model/text/text.ts'
 import { obstaclesOf } from '../advice/cautions.ts'
 import { justifiedBy } from '../advice/evidence.ts'
@@ -13,6 +14,7 @@ import { nextSteps } from '../advice/next-steps.ts'
 import { isRecovery, type Step } from '../advice/recovery.ts'
 import { isCaution, textOf, unsaid, withoutReason, type Sentence } from '../advice/sentences.ts'
 import { withEachCautionOnce } from '../advice/shared-cautions.ts'
+import { stepHeadings } from '../advice/step-headings.ts'
 import { adviceOf, runningText, sentencesOf, type StepSentences } from '../advice/step-text.ts'
 import { unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import type { State } from '../../engine/store.ts'
@@ -82,7 +84,11 @@ function stepStatus({ step, instruction, explanations, precautions }: Worded): S
   const { action, kind, needed, reason, notBefore: notBeforeSeconds } = step
   const targets = step.targets.map(({ id }) => id)
   const why = textOf([...explanations, ...precautions])
-  return { action, kind, targets, needed, reason, notBeforeSeconds, text: instruction.text, why }
+  return { action, kind, targets, needed, reason, notBeforeSeconds, text: instruction.text, why, ...sectionOf(step) }
+}
+
+function sectionOf({ action }: Step): Pick<StepStatus, 'runbook' | 'runbookPath'> {
+  return { runbook: stepHeadings[action], runbookPath: runbookPathOf(stepHeadings[action]) }
 }
 
 /**
@@ -121,6 +127,6 @@ function withEachThingOnce(worded: readonly Worded[]): Brief['steps'] {
     if (same === undefined) return []
     const precautions = unsaid(withEachCautionOnce(same.flatMap((each) => each.precautions)), said)
     said.push(...precautions.filter(isCaution))
-    return [{ text: instruction.text, why: textOf([...explanations, ...precautions]) }]
+    return [{ text: instruction.text, why: textOf([...explanations, ...precautions]), ...sectionOf(step) }]
   })
 }

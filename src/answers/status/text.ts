@@ -4,6 +4,7 @@
 import { sectionsOf, type Piece, type StatusSection } from './sections.ts'
 import { processesOf } from './process-roles.ts'
 import { maxVerdictWords, type Brief, type Status } from './status-json.ts'
+import { runbookPathOf } from '../../model/text/runbook-link.ts'
 import { capitalize, timeOfDay, withoutControlCharacters, wordCount } from '../../model/text/text.ts'
 
 const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'UNKNOWN' } as const
@@ -25,8 +26,8 @@ export function verdictLine(status: Verdict): string {
   )
 }
 
-/** The status for a terminal: the verdict, then the sections that explain it. */
-export function statusText(status: Status): string {
+/** The status for a terminal: the verdict, then the sections that explain it. `exporterUrl` is for links. */
+export function statusText(status: Status, exporterUrl?: string): string {
   const textOf = (piece: Piece): string => (typeof piece === 'string' ? piece : piece.text)
   // Unlike the page, the terminal prints one line for each server, because scripts grep for them.
   const servers = status.nodes.flatMap((node) => node.servers)
@@ -46,10 +47,12 @@ export function statusText(status: Status): string {
     open.length === 0
       ? sectionsOf(status, Infinity, serverLines, maxChanges)
       : sectionsOf({ ...status, failovers: open }, Infinity, serverLines, 0)
-  const sections = [...shown, ...logSections(status)].flatMap(({ title, lines, more }) => {
-    const texts = lines.map(({ pieces }) => withoutControlCharacters(pieces.map(textOf).join('')))
-    return ['', title, ...[...texts, ...(more === '' ? [] : [`and ${more}`])].map((text) => `  ${text}`)]
-  })
+  const sections = [...shown, ...logSections(status), ...runbookSections(status, exporterUrl)].flatMap(
+    ({ title, lines, more }) => {
+      const texts = lines.map(({ pieces }) => withoutControlCharacters(pieces.map(textOf).join('')))
+      return ['', title, ...[...texts, ...(more === '' ? [] : [`and ${more}`])].map((text) => `  ${text}`)]
+    },
+  )
   return [...verdictLines(status), ...serviceLines(status), ...reloadLines(status), ...sections, ''].join('\n')
 }
 
@@ -82,4 +85,16 @@ export function reloadLines({ reloadFailedAt }: Pick<Status, 'reloadFailedAt'>, 
 function logSections({ logs }: Status): readonly StatusSection[] {
   const lines = (logs?.troubled ?? []).map(({ path, text }) => ({ pieces: [`${path}: ${text}`] }))
   return lines.length === 0 ? [] : [{ id: 'logs', title: 'Unread or lagging log files', lines, more: '' }]
+}
+
+/** Links to the runbook for each problem, step and alert that the text names. */
+function runbookSections(status: Status, exporterUrl: string | undefined): readonly StatusSection[] {
+  const headings = [
+    ...status.findings.filter(({ severity }) => severity !== 'note').map(({ runbook }) => runbook),
+    ...status.brief.steps.map(({ runbook }) => runbook),
+    ...(status.groupAlerts?.worst ?? []).map(({ alert }) => alert),
+  ].filter((heading) => heading !== undefined)
+  if (exporterUrl === undefined || headings.length === 0) return []
+  const lines = [...new Set(headings)].map((name) => ({ pieces: [`${name}: ${exporterUrl}${runbookPathOf(name)}`] }))
+  return [{ id: 'runbook', title: 'Runbook', lines, more: '' }]
 }

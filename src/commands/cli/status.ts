@@ -64,11 +64,14 @@ export async function runStatus(argv: readonly string[], { out, env }: Io): Prom
       code = exitCodes[topic.level]
     } else {
       const connection = connectionOf(values, env)
+      const client = new ExporterClient(address, connection)
       const status = await (others.length === 0
-        ? new ExporterClient(address, connection).status()
+        ? client.status()
         : combinedStatus([address, ...others].map((each) => new ExporterClient(each, connection))))
       if (isJson) text = jsonText(status)
-      else text = 'clusters' in status ? fleetText(status) : statusText(status)
+      else
+        text =
+          'clusters' in status ? fleetText(status) : statusText(status, others.length === 0 ? client.base : undefined)
       code = exitCodes[status.level]
     }
   } catch (error) {

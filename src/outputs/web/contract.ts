@@ -73,6 +73,8 @@ export interface WebDeps extends TurnRequests {
   readonly failoverTests: FailoverTestRequests
   /** The runbook in Markdown; undefined if the installation does not include it. */
   readonly runbook?: string | undefined
+  /** The pages of the manual in Markdown, by their path below docs/. */
+  readonly manual?: ReadonlyMap<string, string> | undefined
   /** undefined if basic authentication is disabled. */
   readonly auth?: Authenticate | undefined
   /** Which clients may make changes now. If undefined, all may. */

@@ -4,7 +4,8 @@ import type { Chunks, Reload, WebDeps } from './contract.ts'
 import type { EvictionDeps } from './evictions/evictions.ts'
 
 /** The dependencies that belong to the process, and are the same for all clusters. */
-type OfProcess = 'telemetryPath' | 'contentType' | 'runbook' | 'auth' | 'access' | 'limits' | 'reloadFailedAt'
+type OfProcess =
+  'telemetryPath' | 'contentType' | 'runbook' | 'manual' | 'auth' | 'access' | 'limits' | 'reloadFailedAt'
 
 /** One cluster of a fleet. The object stays the same across reloads, until the cluster is removed. */
 export interface FleetCluster

@@ -75,8 +75,8 @@ function rootTable(deps: FleetDeps): readonly Page[] {
  * take no slot from another.
  */
 function memberTable(deps: FleetDeps, cluster: FleetCluster) {
-  const { telemetryPath, contentType, runbook, limits, reloadFailedAt, access } = deps
-  const ofProcess = { telemetryPath, contentType, runbook, reloadFailedAt, access }
+  const { telemetryPath, contentType, runbook, manual, limits, reloadFailedAt, access } = deps
+  const ofProcess = { telemetryPath, contentType, runbook, manual, reloadFailedAt, access }
   const ownLimits = { maxScrapes: maxScrapesOfCluster, ...limits }
   return clusterPages({ ...cluster, ...ofProcess, limits: ownLimits, fleetMember: cluster.name })
 }

@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { markup, trustedHtml, type Html, type HtmlValue } from '../../../model/text/html.ts'
+import { runbookPathOf } from '../../../model/text/runbook-link.ts'
 import { timeOfDay } from '../../../model/text/text.ts'
 import { momentText, utc } from '../../report/time.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
@@ -95,8 +96,15 @@ export function highRiskBadge({ root }: Pick<Links, 'root'>): Html {
   return markup`<a class="badge warning" href="${root}risks"><span aria-hidden="true">${symbols.warning}</span> high risk</a>`
 }
 
-export function runbookLink(heading: string | undefined, { root, hasRunbook }: Links): HtmlValue {
-  return heading !== undefined && hasRunbook && markup` <a href="${root}runbook#${heading.toLowerCase()}">Runbook</a>`
+/** The name of an alert or a step, as a link to its section of the runbook if the installation has one. */
+export function sectionLink(heading: string, { root, hasRunbook }: Links, label = heading): HtmlValue {
+  return hasRunbook ? markup`<a href="${root}${runbookPathOf(heading).slice(1)}">${label}</a>` : label
+}
+
+/** The link that follows a sentence. */
+export function runbookLink(heading: string | undefined, links: Links): HtmlValue {
+  if (heading === undefined || !links.hasRunbook) return undefined
+  return markup` <span class="to-runbook">${sectionLink(heading, links, `Runbook: ${heading}`)}</span>`
 }
 
 export function clusterNameOf({ cluster }: Pick<Status, 'cluster'>): string | undefined {

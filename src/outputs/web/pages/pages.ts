@@ -15,7 +15,7 @@ import { overviewView } from './overview/view.ts'
 import { risksView } from './risks-view.ts'
 import { queryOf, type Page } from '../http/page-table.ts'
 import { sendBody } from '../http/send-body.ts'
-import { runbookView } from './runbook.ts'
+import { manualViews } from './runbook.ts'
 import { topicsView } from './topics/view.ts'
 
 export function browserPages(deps: WebDeps): readonly Page[] {
@@ -23,7 +23,6 @@ export function browserPages(deps: WebDeps): readonly Page[] {
     path,
     handler: handlerOf(deps, section, render),
   })
-  const runbook = deps.runbook === undefined ? undefined : runbookView(deps.runbook)
   return [
     page('/', 'overview', ({ status, links, query }) => overviewView(deps, status, links, query)),
     page('/incidents', 'incidents', ({ query }) => ({
@@ -42,7 +41,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
     page('/groups', 'groups', ({ links, query }) => groupsView(deps, links, query)),
     page('/risks', 'risks', () => risksView(deps)),
     page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),
-    ...(runbook === undefined ? [] : [page('/runbook', 'runbook', () => runbook)]),
+    ...manualViews(deps).map(({ path, view }) => page(path, 'runbook', view)),
   ]
 }
 

@@ -44,6 +44,7 @@ const components = `
 .unknown { --state: var(--unknown); --tint: var(--unknown-soft) }
 :where(span, td, strong, p, dd):where(.ok, .warning, .critical, .maintenance, .unknown) { color: var(--state) }
 .badge { display: inline-block; padding: .1rem .6rem; border-radius: 1rem; background: var(--state); color: var(--card); font-size: .78rem; font-weight: 700; letter-spacing: .03em; text-transform: uppercase; white-space: nowrap }
+.to-runbook { font-size: .82rem; font-weight: 400 }
 .symbol { font-weight: 700 }
 .unseen { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); white-space: nowrap }
 `

@@ -41,13 +41,19 @@ it('shows a group first for as long as it alerts, and keeps the level of the clu
   expect(statusText(status)).toMatch(
     /1 consumer group alerting\n {2}pay<b> .*KafkaConsumerGroupBehind is firing \(critical\)/,
   )
-  const links = { root: './', hasRunbook: false }
+  const links = { root: './', hasRunbook: true }
   const html = overviewView(depsWith({}), { ...status, level: 'ok' }, links, new URLSearchParams()).body.toString()
   const [top, rest] = html.split('id="verdict"')
   expect(rest).not.toContain('pay&lt;b&gt;')
   expect(top).toContain('<a href="./groups?group=pay%3Cb%3E">pay&lt;b&gt;</a>')
+  expect(top).toContain('<a href="./runbook#kafkaconsumergroupbehind">KafkaConsumerGroupBehind</a> fires (critical)')
   expect(rest).toContain('<dt>group alerting</dt><dd class="critical">1<')
 
   expect(after(20, { lag: Number.NaN }).groupAlerts?.firing).toBe(1)
+  const recovered = after(15, { lag: 0 })
+  expect(statusText(recovered)).toContain('1 consumer group alerting (already recovered)')
+  expect(overviewView(depsWith({}), recovered, links, new URLSearchParams()).body.toString()).toContain(
+    '<dt>group recovered, still alerting</dt>',
+  )
   expect(after(120, { lag: 0 }).groupAlerts).toBeUndefined()
 })

@@ -66,10 +66,10 @@ describe('the verdict', () => {
     const steps = [
       { text: 'Start broker 2.', why: 'It leads. Keep its disk.' },
       { text: 'Start broker 1.', why: 'It is down.' },
-    ]
+    ].map((step) => ({ ...step, runbook: 'Start', runbookPath: '/runbook#start' }))
     const brief = { action: '', lead: '', steps, remark: '', also: [] }
     expect(cardOf(await withStatus({ brief }), 'verdict')).toContain(
-      'Start broker 2. It leads. Keep its disk. Start broker 1. It is down.',
+      'Start broker 2. It leads. Keep its disk. Runbook: Start Start broker 1. It is down. Runbook: Start',
     )
   })
 
@@ -273,7 +273,7 @@ it('names a group once, with all that is known about it', async () => {
   } as const
   const status = (): Status => ({
     ...deps.status(),
-    groupAlerts: { firing: 1, pending: 0, worst: [alert] },
+    groupAlerts: { firing: 1, pending: 0, resolving: 0, worst: [{ ...alert, isResolving: false, runbookPath: '' }] },
     groupsInTrouble: { count: 1, worst: [trouble] },
     groupsBehind: { count: 1, furthest: [{ id, topic: 'orders', seconds: 70, text: 'stalled' }] },
   })

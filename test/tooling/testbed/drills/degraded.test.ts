@@ -6,7 +6,7 @@ import type { Sample } from '../../../../testbed/drills/degraded/outage.ts'
 type Change = (at: number) => Partial<Sample>
 
 const step = (action: StepStatus['action'], reason: StepStatus['reason']): StepStatus[] => [
-  { action, reason, kind: 'broker', targets: ['3'], needed: 1, text: '', why: '' },
+  { action, reason, kind: 'broker', targets: ['3'], needed: 1, text: '', why: '', runbook: '', runbookPath: '' },
 ]
 
 /** Writes fail from second 0. The exporter says so at second 4, and names broker 3 at second 8. */

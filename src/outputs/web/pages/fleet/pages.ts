@@ -11,7 +11,7 @@ import { shownLevel } from '../overview/verdict.ts'
 import { queryOf, sendJson, type Page } from '../../http/page-table.ts'
 import { linksOf, sendPage } from '../pages.ts'
 import { withFailedReload } from '../../api/reload.ts'
-import { runbookView } from '../runbook.ts'
+import { manualViews } from '../runbook.ts'
 import { lastDay } from './last-day.ts'
 import { fleetView, type RowDetails } from './view.ts'
 
@@ -44,16 +44,16 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
     sendJson(response, 200, withFailedReload(status, deps))
   }
 
-  /** The runbook shows no status, so it reads no cluster. */
-  function runbookPage(view: PageContent): Page {
+  /** The runbook and the manual show no status, so they read no cluster. */
+  function manualPage(path: string, view: () => PageContent): Page {
     const noStatus = fleetStatusOf([], deps.version, Date.now())
-    return { path: '/runbook', handler: (request, response) => send(request, response, 'runbook', noStatus, view) }
+    return { path, handler: (request, response) => send(request, response, 'runbook', noStatus, view()) }
   }
 
   return [
     { path: '/', handler: overview },
     { path: '/api/v1/status', handler: json },
-    ...(deps.runbook === undefined ? [] : [runbookPage(runbookView(deps.runbook))]),
+    ...manualViews(deps).map(({ path, view }) => manualPage(path, view)),
   ]
 }
 

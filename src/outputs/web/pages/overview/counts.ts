@@ -42,29 +42,28 @@ export function countsCard(status: Status, tallies: Tallies): Html {
     quorumCount(decidingQuorum(status)),
     toleratedCount(tallies.tolerated),
   ]
-  const sum = unwritableText(tallies)
+  const sum = unwritableText(status, tallies)
   return markup`<section class="card" id="counts" aria-label="Counts"><dl>${counts.map(countHtml)}</dl>${sum !== '' && markup`<p class="quiet">${sum}</p>`}${foldOut('figures', 'All figures', figuresTable(status, tallies))}</section>\n`
 }
 
 /**
- * The counts of affected partitions. They overlap, so each one also shows the total as soon as any partition is
- * affected.
+ * The counts of affected partitions. During an outage they show no total, because the headline has its own, without the
+ * internal topics. `unwritableText` then says what is counted.
  */
-function partitionCounts({ partitions }: Status, { unwritable, whole, isMetadataCurrent }: Tallies): readonly Count[] {
+function partitionCounts({ partitions }: Status, { unwritable, isMetadataCurrent }: Tallies): readonly Count[] {
   const { unavailable, underMinIsr, underReplicated } = partitions
-  const shownWhole = [unwritable, unavailable, underMinIsr, underReplicated].some(Boolean) ? whole : undefined
+  const isOnlyUnderReplicated = Boolean(underReplicated) && ![unwritable, unavailable, underMinIsr].some(Boolean)
   // Show "not current" instead of 0 while Kafka still lists a failed broker in its ISRs, because that 0 would be
   // falsely reassuring.
-  const ofIsrs = (label: string, number: number | undefined, level: Level, of: number | undefined): Count =>
+  const ofIsrs = (label: string, number: number | undefined, level: Level, of?: number): Count =>
     number === 0 && isMetadataCurrent === false
       ? { label, value: undefined, whyUnknown: 'not current' }
       : faultCount(label, number, level, of)
   return [
-    faultCount('unwritable (acks=all)', unwritable, 'critical', shownWhole),
-    faultCount('partitions unavailable', unavailable, 'critical', shownWhole),
-    ofIsrs('under min ISR', underMinIsr, 'critical', shownWhole),
-    // This is the only count that includes the canary's partitions, so its total includes them too.
-    ofIsrs('under-replicated', underReplicated, 'warning', shownWhole && partitions.total),
+    faultCount('unwritable (acks=all)', unwritable, 'critical'),
+    faultCount('partitions unavailable', unavailable, 'critical'),
+    ofIsrs('under min ISR', underMinIsr, 'critical'),
+    ofIsrs('under-replicated', underReplicated, 'warning', isOnlyUnderReplicated ? partitions.total : undefined),
   ]
 }
 
@@ -76,13 +75,24 @@ const causeTexts: Readonly<Record<UnwritableCause, string>> = {
   failed_replica: 'with a failed broker still in the ISR',
 }
 
-/** Splits the unwritable partitions by cause, and by topic, because a headline may leave out the internal ones. */
-function unwritableText({ unwritable = 0, unwritableBy, unwritableInternal: internal }: Tallies): string {
+/**
+ * Says what the counts include, and splits the unwritable partitions by cause and by topic, because a headline may leave
+ * out the internal ones.
+ */
+function unwritableText({ partitions }: Status, tallies: Tallies): string {
+  const { unwritable = 0, unwritableBy, unwritableInternal: internal, whole } = tallies
   if (unwritable === 0) return ''
-  const causes = unwritableBy.map(({ cause, partitions }) => `${thousands(partitions)} ${causeTexts[cause]}`)
-  const byCause = `Not writable: ${causes.join(' + ')}${causes.length > 1 ? ` = ${thousands(unwritable)}` : ''}.`
-  if (internal === 0 || internal === unwritable) return byCause
-  return `${byCause} By topic: ${thousands(unwritable - internal)} in your topics + ${thousands(internal)} in internal topics.`
+  const causes = unwritableBy.map(({ cause, partitions: number }) => `${thousands(number)} ${causeTexts[cause]}`)
+  const hasCanary = whole !== undefined && whole < (partitions.total ?? 0)
+  const isMixed = internal > 0 && internal < unwritable
+  return [
+    isMixed &&
+      `Not writable: ${thousands(unwritable - internal)} in your topics + ${thousands(internal)} in internal topics.`,
+    `${isMixed ? 'By cause' : 'Not writable'}: ${causes.join(' + ')}${causes.length > 1 ? ` = ${thousands(unwritable)}` : ''}.`,
+    `The counts overlap${hasCanary ? ', and only "under-replicated" includes the canary' : ''}.`,
+  ]
+    .filter((text) => text !== false)
+    .join(' ')
 }
 
 /** A longer value, such as `100 of 100`, gets smaller type. */
@@ -109,10 +119,11 @@ function faultCount(label: string, number: number | undefined, level: Level, who
  * while a group alerts for another reason.
  */
 function groupCount({ blockedGroups: blocked, groupAlerts }: Status, groups: number | undefined): Count {
-  const { firing = 0, worst = [] } = groupAlerts ?? {}
+  const { firing = 0, resolving = 0, worst = [] } = groupAlerts ?? {}
   const noun = (number: number | undefined): string => (number === 1 && (groups ?? 0) <= 1 ? 'group' : 'groups')
   if (blocked || firing === 0)
     return faultCount(`${noun(blocked)} blocked`, blocked, 'critical', blocked ? groups : undefined)
+  if (resolving === firing) return faultCount(`${noun(firing)} recovered, still alerting`, firing, 'warning', groups)
   return faultCount(`${noun(firing)} alerting`, firing, worst[0]?.severity ?? 'warning', groups)
 }
 

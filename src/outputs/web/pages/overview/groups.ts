@@ -1,11 +1,12 @@
 /** The overview's one list of consumer groups. A group's row has its alert, its stall, its lag and its diagnosis. */
-import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
+import { markup, type Html } from '../../../../model/text/html.ts'
 import { durationText } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { diagnosisLabels } from '../../../../answers/status/group-diagnosis.ts'
 import { ageText, groupAlertsTitle, stalledRunbook } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
-import { runbookLink, symbolOf, type Links } from '../layout.ts'
+import { alertLabel } from '../groups/alerts.ts'
+import { runbookLink, type Links } from '../layout.ts'
 import { groupLink } from '../links.ts'
 import { card, foldOut } from './parts.ts'
 
@@ -42,7 +43,7 @@ export function groupsCard(status: Status, links: Links): Html | undefined {
   return card('groups', 'Consumer groups', body, aside, groupAlerts && `verdict ${level}`)
 }
 
-function row(id: string, status: Status, { root }: Links): Html {
+function row(id: string, status: Status, links: Links): Html {
   const isOwn = (group: { readonly id: string }): boolean => group.id === id
   const alert = status.groupAlerts?.worst.find(isOwn)
   const stall = status.stalledGroups?.longest.find(isOwn)
@@ -60,12 +61,5 @@ function row(id: string, status: Status, { root }: Links): Html {
     ),
   ]
   const diagnosis = problem && markup`<div class="quiet">${sentence(`${problem.text} ${problem.advice}`.trim())}</div>`
-  return markup`<li><strong>${groupLink(id, root)}</strong> ${sentence(facts.join(' · '))}${alertHtml(alert)}${diagnosis}</li>\n`
-}
-
-function alertHtml(alert: NonNullable<Status['groupAlerts']>['worst'][number] | undefined): HtmlValue {
-  if (alert === undefined) return undefined
-  const { state, severity } = alert
-  const text = state === 'firing' ? [symbolOf(severity), ` ${severity} alert`] : 'alert pending'
-  return markup` · <span title="${alert.alert}">${text}</span>`
+  return markup`<li><strong>${groupLink(id, links.root)}</strong> ${sentence(facts.join(' · '))}${alert && [' · ', alertLabel(alert, links)]}${diagnosis}</li>\n`
 }

@@ -90,11 +90,13 @@ function rows(entry: AffectedTopic, status: Status, root: string): Html {
   const id = `${fault}-${encodeURIComponent(topic)}`
   const listed = numbered(entry) ?? `${thousands(affected)} of ${thousands(of)} partitions`
   const which = affected === of && of > 1 ? `all ${thousands(of)} partitions` : listed
+  // The headline counts neither internal topics nor the canary's among its topics.
+  const owner = entry.isInternal ? 'internal, ' : topic === status.canary?.topic ? 'canary, ' : ''
   const loss =
     electionLoss !== undefined &&
     markup`<tr class="loss" id="row-loss-${id}"><td colspan="3">${foldOut(`loss-${id}`, 'What an unclean election would lose', markup`<p>${sentence(electionLoss)}</p>`)}</td></tr>`
   return markup`<tr id="${id}">
-<th scope="row"><strong>${topicLink(topic, root)}</strong> <span class="quiet which" title="Partitions ${partitions}">${which}</span>${effect !== undefined && markup` <span class="quiet effect">${effect}</span>`}</th>
+<th scope="row"><strong>${topicLink(topic, root)}</strong> <span class="quiet which" title="Partitions ${partitions}">${owner}${which}</span>${effect !== undefined && markup` <span class="quiet effect">${effect}</span>`}</th>
 <td>${placements(entry)}</td>
 <td class="number">${age(entry, status)}</td>
 </tr>${loss}\n`

@@ -27,7 +27,8 @@ const verdict = `
 .verdict-links { margin-left: auto }
 #steps { margin: .3rem 0; padding-left: 1.5rem; line-height: 1.3 }
 #steps ::marker { font-weight: 700 }
-.advice { font-size: 1.02rem; font-weight: 600 }
+.advice { font-weight: 600 }
+#steps + .advice { font-weight: 400 }
 .lines { margin-top: .5rem; padding-top: .3rem; border-top: 1px solid var(--line); font-size: .88rem }
 .lines ul { margin: 0; padding: 0 0 0 1.1rem; list-style: none }
 .lines li { margin: .1rem 0 }
@@ -48,7 +49,7 @@ const counts = `
 @media (min-width: 62rem) { #counts dl { grid-template-columns: repeat(8, minmax(0, 1fr)) } }
 @media (max-width: 46rem) {
   .verdict h1 { font-size: 1.2rem }
-  .verdict h1.long { font-size: .92rem; line-height: 1.2 }
+  #steps, .advice { font-size: .88rem }
   #counts dl { gap: .5rem .3rem }
   #counts dt { font-size: .72rem }
   #counts dd, #counts dd.unknown { font-size: 1rem; line-height: 1.5rem }

@@ -34,7 +34,7 @@ export function verdictCard(status: Status, ongoing: Incident | undefined, links
   return markup`<section class="card verdict ${level}${isAtHighRisk && ' at-risk'}" id="verdict" aria-label="Verdict">
 <p class="verdict-head">${badge(level)} ${isAtHighRisk && highRiskBadge(links)}${ongoing && incidentLine(ongoing, Date.parse(status.time), links)}<span class="verdict-links">${runbookLink(main?.runbook, links)}</span></p>
 <div role="status"><h1${summary.length > maxShortSummary && markup` class="long"`}>${sentence(summary)}</h1></div>
-${stepList(status.brief.steps)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
+${stepList(status.brief.steps, links)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
 ${
   turns.length > 0 &&
   lines(
@@ -84,8 +84,11 @@ function aboutCluster({ cluster: { mode }, partitions: { total }, migration }: S
   return mode && markup`<p class="quiet">A cluster in ${modeNames[mode]} mode${size}.</p>`
 }
 
-function stepList(steps: Brief['steps']): HtmlValue {
-  const items = steps.map(({ text, why }) => markup`<li><strong>${sentence(text)}</strong> ${sentence(why)}</li>`)
+function stepList(steps: Brief['steps'], links: Links): HtmlValue {
+  const items = steps.map(
+    ({ text, why, runbook }) =>
+      markup`<li><strong>${sentence(text)}</strong> ${sentence(why)}${runbookLink(runbook, links)}</li>`,
+  )
   return items.length > 0 && markup`<ol id="steps" aria-label="Next steps">${items}</ol>`
 }
 
