@@ -39,6 +39,8 @@ import { outageSection } from '../outputs/state-file/snapshot.ts'
 import type { DiskSlots } from '../collect/net/disk-slots.ts'
 import { ChangeLog } from '../answers/status/changes.ts'
 import { failoversOf } from '../answers/status/failovers.ts'
+import { alertsByGroup } from '../answers/status/group-alerts.ts'
+import { noDecisions } from '../engine/tracking/alert-lifecycle/decisions.ts'
 import { LagHistory } from '../answers/status/lag-history.ts'
 import { statusOf } from '../answers/status/status.ts'
 import { ClusterPods, type PodQuestions } from '../answers/may-stop/cluster-pods.ts'
@@ -89,6 +91,7 @@ export interface ClusterView extends Pick<
   | 'lanes'
   | 'wantsTopic'
   | 'lagSamples'
+  | 'groupAlerts'
   | 'outputs'
   | 'failoverTests'
   | 'mayStop'
@@ -520,6 +523,7 @@ export function viewOf(
     wantsTopic: (name) => selectorOf(currentConfig().topics)(name),
     availability: (topic, query) => recorder.availability.report(topic, query, currentState().at.wall),
     lagSamples: () => lagHistory,
+    groupAlerts: () => alertsByGroup(exporterState().forRules?.latest ?? noDecisions),
     outputs: exporterState,
     lanes: (windowMs) => recorder.lanes(windowMs, currentState().at.wall),
     now: () => currentState().at.wall,

@@ -253,6 +253,7 @@ function forwardingView(current: () => ClusterView): ClusterView {
     availability: (topic, query) => current().availability(topic, query),
     recordedSince: () => current().recordedSince(),
     lanes: (windowMs) => current().lanes(windowMs),
+    groupAlerts: () => current().groupAlerts(),
     lagSamples: () => current().lagSamples(),
     wantsTopic: (name) => current().wantsTopic(name),
     outputs: () => current().outputs(),

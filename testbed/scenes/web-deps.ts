@@ -83,6 +83,7 @@ export function depsWith(changes: Partial<Deps> = {}): Deps & { readonly errors:
     availability: () => undefined,
     lanes: () => [],
     wantsTopic: () => true,
+    groupAlerts: () => new Map(),
     lagSamples: () => new LagHistory(),
     outputs: () => ({}),
     recordedSince: () => Date.parse(STATUS.time),

@@ -33,7 +33,6 @@ export function alertsByGroup({ alerts, known }: Decisions): ReadonlyMap<string,
 export function groupAlertsOf(state: State, decisions: Decisions): GroupAlertsStatus | undefined {
   const groups = [...alertsByGroup(decisions).values()].flatMap(([worst]) => worst ?? [])
   if (groups.length === 0) return undefined
-  const firing = groups.filter((group) => group.state === 'firing')
   const worst = groups.slice(0, maxGroups).map((group) => ({
     ...group,
     id: truncate(group.id),
@@ -42,6 +41,12 @@ export function groupAlertsOf(state: State, decisions: Decisions): GroupAlertsSt
       ? 'about to resolve'
       : diagnosisLabels[verdictOnGroup(state, group.id)?.diagnosis.kind ?? 'unknown'],
   }))
+  return { ...countAlerts(groups), worst }
+}
+
+/** `worst` has the most urgent alert of each group. */
+export function countAlerts(worst: readonly GroupAlert[]): Omit<GroupAlertsStatus, 'worst'> {
+  const firing = worst.filter(({ state }) => state === 'firing')
   const resolving = firing.filter(({ isResolving }) => isResolving).length
-  return { firing: firing.length, pending: groups.length - firing.length, resolving, worst }
+  return { firing: firing.length, pending: worst.length - firing.length, resolving }
 }

@@ -265,7 +265,7 @@ export function migrationSentences({ migration }: Pick<Status, 'migration'>): re
   return migration === undefined ? [] : [migration.text, `Next: ${migration.next}`, ...migration.notKnown]
 }
 
-export function groupAlertsTitle({ firing, pending, resolving }: GroupAlertsStatus): string {
+export function groupAlertsTitle({ firing, pending, resolving }: Omit<GroupAlertsStatus, 'worst'>): string {
   if (firing === 0) return `${count(pending, 'consumer group')} with a pending alert`
   const recovered = resolving > 0 ? ` (${resolving === firing ? '' : `${resolving} `}already recovered)` : ''
   return `${count(firing, 'consumer group')} alerting${recovered}${pending > 0 ? `, ${pending} more pending` : ''}`

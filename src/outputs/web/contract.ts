@@ -6,7 +6,7 @@ import type { State } from '../../engine/store.ts'
 import type { FailoverStatus } from '../../answers/status/failovers.ts'
 import type { LagSamples } from '../../answers/status/lag-history.ts'
 import type { Outputs } from '../../answers/status/sources.ts'
-import type { Status } from '../../answers/status/status-json.ts'
+import type { GroupAlert, Status } from '../../answers/status/status-json.ts'
 import type { RestartPlan } from '../../answers/may-stop/answers.ts'
 import type { TurnRequests } from '../../answers/may-stop/turn-requests.ts'
 import type { Scraper } from '../../model/sources.ts'
@@ -66,6 +66,8 @@ export interface WebDeps extends TurnRequests {
   readonly wantsTopic: (name: string) => boolean
   /** The recent lag of the consumer groups. */
   lagSamples(): LagSamples
+  /** Group id -> its alerts, the most urgent first. */
+  groupAlerts(): ReadonlyMap<string, readonly GroupAlert[]>
   /** The state file and the receivers of direct alerts. */
   outputs(): Outputs
   /** Plans a rolling restart. Like `takeTurn`, it polls the cluster again first. */

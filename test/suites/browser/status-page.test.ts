@@ -127,12 +127,36 @@ it('leads by keyboard from the verdict to the right section of the runbook', asy
   const { page, repeatedErrors } = await site.open(depsOf(scenes['b-leaderless']()), '', { viewport: screens.phone })
   // The skip link, then past the link to the incident.
   for (const key of ['Tab', 'Enter', 'Tab', 'Tab']) await page.keyboard.press(key)
-  expect(await page.locator('#verdict :focus').innerText()).toBe('Runbook')
+  expect(await page.locator('#verdict :focus').innerText()).toBe('Runbook: KafkaPartitionsLeaderless')
   await page.keyboard.press('Enter')
   const heading = page.locator('h2:target')
   expect(await heading.innerText()).toMatch(/^Kafka[A-Z]/)
   expect((await heading.boundingBox())?.y).toBeLessThan(screens.phone.height / 2)
   expect(repeatedErrors).toEqual([])
+})
+
+it('leads from a step to its section of the runbook, whose tables fit a phone, and on to the manual', async () => {
+  const { page, repeatedErrors } = await site.open(depsOf(scenes['b-leaderless']()), '', { viewport: screens.phone })
+  await page.locator('#steps').getByRole('link', { name: 'Runbook: Start' }).click()
+  expect(await page.locator('h3:target').innerText()).toBe('Start')
+  const rightEdges = await page
+    .locator('td')
+    .evaluateAll((cells) => cells.map((td) => td.getBoundingClientRect().right))
+  expect(Math.max(...rightEdges)).toSatisfy((edge: number) => edge > 0 && edge <= screens.phone.width)
+  await page.locator('a[href$="install.md#acls"]').first().click()
+  expect(await page.locator(':target').innerText()).toBe('ACLs')
+  expect(await visualProblems(page)).toEqual([])
+  expect(repeatedErrors).toEqual([])
+})
+
+it('sets a long headline larger than the remark below it, on a phone', async () => {
+  const deps = played(pageScenes['two-crashes'], { brokers: 3 })
+  const changes = { summary: 'Partitions have no leader. '.repeat(6), adviceBesideSteps: 'Do not restart brokers.' }
+  const status = () => ({ ...deps.status(), ...changes })
+  const { page } = await site.open({ ...deps, status }, stillQuery, { viewport: screens.phone })
+  const sizeOf = (selector: string) =>
+    page.locator(selector).evaluate((element) => Number.parseFloat(getComputedStyle(element).fontSize))
+  expect(await sizeOf('h1')).toBeGreaterThan(await sizeOf('.advice'))
 })
 
 describe('a fleet', () => {

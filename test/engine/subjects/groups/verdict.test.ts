@@ -583,7 +583,7 @@ describe('a stuck group with an owner', () => {
     .run(75)
   const page = (query: Record<string, string>): string =>
     groupsView(
-      { state: () => state, lagSamples: () => new LagHistory() },
+      { state: () => state, lagSamples: () => new LagHistory(), groupAlerts: () => new Map() },
       { root: './', hasRunbook: false },
       new URLSearchParams(query),
     ).body.toString()

@@ -2,6 +2,8 @@
 import { expect, it } from 'vitest'
 import { AlertsForRules } from '../../../../src/outputs/alerts/for-rules.ts'
 import { defaultGroupLimits } from '../../../../src/model/settings/group-limits.ts'
+import { alertsByGroup } from '../../../../src/answers/status/group-alerts.ts'
+import { groupsView } from '../../../../src/outputs/web/pages/groups/view.ts'
 import { statusOf } from '../../../../src/answers/status/status.ts'
 import { statusText } from '../../../../src/answers/status/text.ts'
 import { overviewView } from '../../../../src/outputs/web/pages/overview/view.ts'
@@ -55,5 +57,10 @@ it('shows a group first for as long as it alerts, and keeps the level of the clu
   expect(overviewView(depsWith({}), recovered, links, new URLSearchParams()).body.toString()).toContain(
     '<dt>group recovered, still alerting</dt>',
   )
+  const deps = depsWith({ state: () => store.state, groupAlerts: () => alertsByGroup(forRules.latest) })
+  const groupsPage = (query: string) => groupsView(deps, links, new URLSearchParams(query)).body.toString()
+  expect(groupsPage('')).toContain('Among them: 1 consumer group alerting (already recovered).')
+  for (const query of ['', 'group=pay<b>'])
+    expect(groupsPage(query)).toContain('#kafkaconsumergroupbehind">KafkaConsumerGroupBehind</a> still fires')
   expect(after(120, { lag: 0 }).groupAlerts).toBeUndefined()
 })

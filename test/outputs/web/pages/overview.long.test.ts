@@ -147,7 +147,7 @@ describe('the figures', () => {
     const html = await get(deps)
     const rejecting = String(underMinIsr - unavailable)
     expect(unavailable).toBeGreaterThan(0)
-    expect(counts(html)['under min ISR']).toBe(`${underMinIsr} of 146`)
+    expect(counts(html)['under min ISR']).toBe(String(underMinIsr))
     expect(cardOf(html, 'counts')).toContain(`${unavailable} without a leader + ${rejecting} under min ISR = `)
     const sentence = deps.status().findings[1]?.text ?? ''
     const [, ofUsers, internal] = /rejected by (\d+) partitions .* and (\d+) internal/.exec(sentence) ?? []
@@ -158,15 +158,15 @@ describe('the figures', () => {
   it('show how the unwritable partitions add up', async () => {
     const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
     expect(cardOf(html, 'counts')).toContain(
-      'Not writable: 33 with an unreachable leader + 65 with a failed broker still in the ISR = 98. By topic: 48 in your topics + 50 in internal topics.',
+      'Not writable: 48 in your topics + 50 in internal topics. By cause: 33 with an unreachable leader + 65 with a failed broker still in the ISR = 98. The counts overlap, and cover all 98 partitions.',
     )
   })
 
   it('count every partition as not writable while a dead broker is still in its ISR', async () => {
     const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
     expect(counts(html)).toMatchObject({
-      'unwritable (acks=all)': '98 of 98',
-      'partitions unavailable': '33 of 98',
+      'unwritable (acks=all)': '98',
+      'partitions unavailable': '33',
       'under min ISR': 'not current',
       'brokers answer': '2 of 3',
     })
@@ -280,7 +280,7 @@ it('names a group once, with all that is known about it', async () => {
   const html = await get({ ...deps, status })
   expect(textOf(html).match(/billing/g)).toHaveLength(1)
   expect(cardOf(html, 'groups')).toMatch(
-    /billing stalled for \d+ s · lag of 70 s in orders · critical alert It cannot commit\. Repair Kafka\.$/,
+    /billing stalled for \d+ s · lag of 70 s in orders · KafkaConsumerGroupBehind fires \(critical\) It cannot commit\. Repair Kafka\.$/,
   )
 })
 
@@ -315,7 +315,7 @@ it('escapes all external text, and replaces invisible and bidirectional characte
 
 it('stays under 200 kB with 100 brokers and 100,000 partitions, a third of them offline', async () => {
   const html = await get(hugeOutage(2_000).deps)
-  expect(counts(html)['partitions unavailable']).toMatch(/^33,\d{3} of 100,\d{3}$/)
+  expect(counts(html)['partitions unavailable']).toMatch(/^33,\d{3}$/)
   expect(Buffer.byteLength(html)).toBeLessThan(200_000)
 })
 

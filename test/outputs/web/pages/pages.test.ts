@@ -188,7 +188,7 @@ describe('the runbook', () => {
       '<p><strong>Means</strong>: &lt;b&gt;\nbroken; see <a href="#kafkabrokerdown">this</a> and that.</p>',
     )
     expect(answer.text).toContain('<li>one <code>a=1</code>\nand more</li>\n<li>two</li>')
-    expect(answer.text).toContain('<tr><td>1</td><td>2</td></tr>')
+    expect(answer.text).toContain('<tr><th scope="row">1</th><td data-label="b">2</td></tr>')
     expect(answer.text).toContain('<pre><code class="language-sh"># no heading\n</code></pre>')
     expect((await request(routes(depsWith())).get('/runbook')).status).toBe(404)
   })

@@ -20,7 +20,7 @@ const hostile = '"><script>alert(1)</script>&\ud800'
 
 const groups = ({ state }: TestStore, query: Record<string, string> = {}): string =>
   groupsView(
-    { state: () => state, lagSamples: () => new LagHistory() },
+    { state: () => state, lagSamples: () => new LagHistory(), groupAlerts: () => new Map() },
     links,
     new URLSearchParams(query),
   ).body.toString()

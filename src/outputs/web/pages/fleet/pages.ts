@@ -63,6 +63,7 @@ function rowDetails(cluster: FleetCluster): RowDetails {
   return {
     level: shownLevel(status),
     why: status.nextSteps[0]?.why,
+    runbook: (status.nextSteps[0] ?? status.findings.find(({ severity }) => severity !== 'note'))?.runbook,
     now,
     recent: incidents.find(({ until }) => until !== undefined),
     ongoing: incidents.find(({ until }) => until === undefined),

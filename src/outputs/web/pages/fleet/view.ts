@@ -9,7 +9,7 @@ import { legendOf, stateNames, stripSvg } from '../../../report/timeline.ts'
 import { statesByRank } from '../../../report/timeline-rows.ts'
 import type { ClusterSummary, FleetStatus } from '../../../../answers/status/fleet.ts'
 import { incidentHref } from '../incidents.ts'
-import { badge, highRiskBadge, type Level, type Links, type PageContent } from '../layout.ts'
+import { badge, highRiskBadge, runbookLink, type Level, type Links, type PageContent } from '../layout.ts'
 import { brokerCount, quorumCount, toleratedCount, type Count } from '../overview/counts.ts'
 import { incidentLine } from '../overview/verdict.ts'
 import { lastDay, type LastDay } from './last-day.ts'
@@ -20,6 +20,8 @@ export interface RowDetails {
   readonly level: Level
   /** The reason for the first step, and its cautions. */
   readonly why?: string | undefined
+  /** The runbook's section for the first step or, without a step, for the worst problem. */
+  readonly runbook?: string | undefined
   readonly ongoing?: Incident | undefined
   /** The newest incident that ended in the last 24 hours. */
   readonly recent?: Incident | undefined
@@ -45,14 +47,14 @@ export function fleetView(status: FleetStatus, details: ReadonlyMap<string, RowD
 }
 
 function row(cluster: ClusterSummary, details: RowDetails, links: Links): Html {
-  const { level, why, ongoing, recent, now, lastDay: day } = details
+  const { level, why, runbook, ongoing, recent, now, lastDay: day } = details
   const { name, path, summary, brokers, quorum, toleratedFailures, highRisk } = cluster
   const root = `${links.root}${path.slice(1)}/`
   const incident = ongoing ? incidentLine(ongoing, now, { ...links, root }) : recent && recentLine(recent, now, root)
   const since = incident && markup` <span class="since">${incident}</span>`
   return markup`<tr id="cluster-${name}" class="${level}">
 <td class="level">${badge(level)}</td><th scope="row"><a id="link-${name}" href="${root}">${name}</a></th>
-<td class="what">${highRisk !== undefined && markup`${highRiskBadge({ root })} `}${sentence(summary)}${firstStep(cluster, why)}${since}</td>
+<td class="what">${highRisk !== undefined && markup`${highRiskBadge({ root })} `}${sentence(summary)}${firstStep(cluster, why)}${runbookLink(runbook, links)}${since}</td>
 ${figure('brokers', brokers && brokerCount(brokers, toleratedFailures))}${figure('quorum', quorumCount(quorum))}${figure('failures tolerated', toleratedCount(toleratedFailures))}
 <td class="day tl">${stripSvg(day.columns, dayText(day))}</td></tr>`
 }

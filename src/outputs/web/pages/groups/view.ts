@@ -21,6 +21,7 @@ import { symbolOf, type Links, type PageContent } from '../layout.ts'
 import { groupLink } from '../links.ts'
 import { pager } from '../pager.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from '../view-table.ts'
+import { alertingNote, alertLines } from './alerts.ts'
 import { labelLinks, lagColumns, levelSymbol, limitCell, stateLabel } from './cells.ts'
 import { chartCss, historyText, trendCell } from './chart.ts'
 import { oneGroup } from './group.ts'
@@ -35,11 +36,13 @@ const css = `${tableCss}${chartCss}
 .command { white-space: pre-wrap; overflow-wrap: anywhere }
 `
 
-type Deps = Pick<WebDeps, 'state' | 'lagSamples'>
+type Deps = Pick<WebDeps, 'state' | 'lagSamples' | 'groupAlerts'>
 type History = (group: GroupVerdict) => LagOverTime
 
 /** The query selects one group (`group=ID`), the groups with a label (`label=team=payments`), or a page (`page=2`). */
-export function groupsView(deps: Deps, { root }: Links, query: URLSearchParams): PageContent {
+export function groupsView(deps: Deps, links: Links, query: URLSearchParams): PageContent {
+  const { root } = links
+  const alerts = deps.groupAlerts()
   const state = deps.state()
   const { groups, gaps } = groupListOf(state)
   const notes = gaps.map((gap) => markup`<p>${symbolOf('unknown')} ${gap}</p>`)
@@ -50,7 +53,11 @@ export function groupsView(deps: Deps, { root }: Links, query: URLSearchParams):
     const title = `Consumer group ${truncate(id)}`
     const content =
       group === undefined ? markup`<p>The exporter does not know this group.</p>` : oneGroup(group, deps, root)
-    return { title, css, body: markup`<h1 class="name">${title}</h1>\n${back}${notes}${content}` }
+    return {
+      title,
+      css,
+      body: markup`<h1 class="name">${title}</h1>\n${back}${notes}${alertLines(alerts.get(id), links)}${content}`,
+    }
   }
   const label = query.get('label')
   const title = label === null ? 'Consumer groups' : `Consumer groups with ${truncate(label)}`
@@ -60,7 +67,7 @@ export function groupsView(deps: Deps, { root }: Links, query: URLSearchParams):
     label === null ? filters.length > 0 && markup`<p class="tally name"><span>Show only:</span>${filters}</p>` : back
   const history: History = (group) => lagOverTime(group, deps.lagSamples(), state)
   const content = groups && [
-    groupList(withLabel(groups, label), query, history, root),
+    groupList(withLabel(groups, label), query, history, alerts, links),
     label === null && limitTable(entries, root),
   ]
   return { title, css, body: markup`<h1 class="name">${title}</h1>\n${filter}${notes}${content}` }
@@ -74,7 +81,13 @@ const levelNames: Readonly<Record<GroupLevel, string>> = {
   idle: 'idle or ignored',
 }
 
-function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, history: History, root: string): Html {
+function groupList(
+  groups: readonly GroupVerdict[],
+  query: URLSearchParams,
+  history: History,
+  alerts: ReturnType<Deps['groupAlerts']>,
+  links: Links,
+): Html {
   const label = query.get('label')
   if (groups.length === 0 && label !== null) return markup`<p>No group has this label.</p>`
   if (groups.length === 0) return markup`<p>Kafka reports no consumer groups to this exporter.</p>`
@@ -87,8 +100,8 @@ function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, hist
   })
   const page = pageOf(groups, groupsPerPage, query.get('page'))
   const columns: readonly Column<GroupVerdict>[] = [
-    { title: 'Group', cell: ({ id }) => groupLink(id, root) },
-    { title: 'State', cell: stateCell, isWide: true },
+    { title: 'Group', cell: ({ id }) => groupLink(id, links.root) },
+    { title: 'State', cell: (group) => [stateCell(group), alertLines(alerts.get(group.id), links)], isWide: true },
     ...lagColumns,
     {
       title: 'Limit',
@@ -101,7 +114,7 @@ function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, hist
     },
     { title: `Lag in the last ${historyText}`, cell: (group) => trendCell(history(group)), isWide: true },
   ]
-  return markup`<p class="tally">${tally}</p>
+  return markup`<p class="tally">${tally}</p>${alertingNote(groups.flatMap(({ id }) => alerts.get(id)?.[0] ?? []))}
 <section class="card">${dataTable('Consumer groups, worst first', columns, page.items)}${pager(page, query)}</section>
 <p class="quiet">The age is that of the oldest unread record. A group is behind from an age of one minute, and alerts above its limit. Topics that a group no longer consumes are not counted.</p>`
 }

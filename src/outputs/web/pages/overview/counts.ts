@@ -89,7 +89,8 @@ function unwritableText({ partitions }: Status, tallies: Tallies): string {
     isMixed &&
       `Not writable: ${thousands(unwritable - internal)} in your topics + ${thousands(internal)} in internal topics.`,
     `${isMixed ? 'By cause' : 'Not writable'}: ${causes.join(' + ')}${causes.length > 1 ? ` = ${thousands(unwritable)}` : ''}.`,
-    `The counts overlap${hasCanary ? ', and only "under-replicated" includes the canary' : ''}.`,
+    whole !== undefined && `The counts overlap, and cover all ${thousands(whole)} partitions.`,
+    hasCanary && `Only "under-replicated" adds the canary's.`,
   ]
     .filter((text) => text !== false)
     .join(' ')
