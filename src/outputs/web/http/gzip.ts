@@ -9,9 +9,6 @@ import type { Request } from 'express'
 /** RFC 1952: deflate, no name, no time, an unknown operating system. */
 const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255])
 
-/** The fastest level already compresses the metrics about 20 to 1. After a sync flush, the next chunk's blocks can follow. */
-const options = { level: constants.Z_BEST_SPEED, finishFlush: constants.Z_SYNC_FLUSH }
-
 /** Node 21 to 22.1 have no crc32. */
 const { crc32 } = zlib as Partial<typeof zlib>
 
@@ -22,17 +19,17 @@ export function acceptsGzip(request: Request): boolean {
   return request.acceptsEncodings(['gzip', 'identity']) === 'gzip'
 }
 
+/** The default `level` is the fastest, which already compresses the metrics about 20 to 1. */
 export async function* gzipped(
   chunks: AsyncIterable<string | Buffer> | Iterable<string | Buffer>,
+  level = constants.Z_BEST_SPEED,
 ): AsyncGenerator<Buffer> {
   if (crc32 === undefined) {
-    yield* pipeline(
-      Readable.from(chunks),
-      createGzip({ level: options.level }),
-      () => undefined,
-    ) as AsyncIterable<Buffer>
+    yield* pipeline(Readable.from(chunks), createGzip({ level }), () => undefined) as AsyncIterable<Buffer>
     return
   }
+  // After a sync flush, the next chunk's blocks can follow.
+  const options = { level, finishFlush: constants.Z_SYNC_FLUSH }
   let checksum = 0
   let length = 0
   yield header

@@ -55,7 +55,7 @@ it('shows a group first for as long as it alerts, and keeps the level of the clu
   const recovered = after(15, { lag: 0 })
   expect(statusText(recovered)).toContain('1 consumer group alerting (already recovered)')
   expect(overviewView(depsWith({}), recovered, links, new URLSearchParams()).body.toString()).toContain(
-    '<dt>group recovered, still alerting</dt>',
+    '<dt>recovered group still alerting</dt>',
   )
   const deps = depsWith({ state: () => store.state, groupAlerts: () => alertsByGroup(forRules.latest) })
   const groupsPage = (query: string) => groupsView(deps, links, new URLSearchParams(query)).body.toString()

@@ -158,7 +158,7 @@ describe('the figures', () => {
   it('show how the unwritable partitions add up', async () => {
     const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
     expect(cardOf(html, 'counts')).toContain(
-      'Not writable: 48 in your topics + 50 in internal topics. By cause: 33 with an unreachable leader + 65 with a failed broker still in the ISR = 98. The counts overlap, and cover all 98 partitions.',
+      'Not writable: 48 in your topics + 50 in internal topics. By cause: 33 with an unreachable leader + 65 with a failed broker still in the ISR = 98. The counts overlap, and are out of 98 partitions.',
     )
   })
 

@@ -89,7 +89,7 @@ function unwritableText({ partitions }: Status, tallies: Tallies): string {
     isMixed &&
       `Not writable: ${thousands(unwritable - internal)} in your topics + ${thousands(internal)} in internal topics.`,
     `${isMixed ? 'By cause' : 'Not writable'}: ${causes.join(' + ')}${causes.length > 1 ? ` = ${thousands(unwritable)}` : ''}.`,
-    whole !== undefined && `The counts overlap, and cover all ${thousands(whole)} partitions.`,
+    whole !== undefined && `The counts overlap, and are out of ${thousands(whole)} partitions.`,
     hasCanary && `Only "under-replicated" adds the canary's.`,
   ]
     .filter((text) => text !== false)
@@ -124,7 +124,8 @@ function groupCount({ blockedGroups: blocked, groupAlerts }: Status, groups: num
   const noun = (number: number | undefined): string => (number === 1 && (groups ?? 0) <= 1 ? 'group' : 'groups')
   if (blocked || firing === 0)
     return faultCount(`${noun(blocked)} blocked`, blocked, 'critical', blocked ? groups : undefined)
-  if (resolving === firing) return faultCount(`${noun(firing)} recovered, still alerting`, firing, 'warning', groups)
+  if (resolving === firing)
+    return faultCount(`recovered group${firing === 1 ? '' : 's'} still alerting`, firing, 'warning')
   return faultCount(`${noun(firing)} alerting`, firing, worst[0]?.severity ?? 'warning', groups)
 }
 
