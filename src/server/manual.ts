@@ -2,10 +2,15 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { WebDeps } from '../outputs/web/contract.ts'
+
+export interface Manual {
+  readonly runbook?: string | undefined
+  /** Every page in Markdown, by its path below the folder. */
+  readonly manual?: ReadonlyMap<string, string>
+}
 
 /** Returns nothing if the installation does not include the folder `docs`. */
-export function readManual(docs: URL): Pick<WebDeps, 'runbook' | 'manual'> {
+export function readManual(docs: URL): Manual {
   try {
     const folder = fileURLToPath(docs)
     const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.md'))
