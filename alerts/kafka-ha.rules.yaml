@@ -560,6 +560,57 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter's status page says which certificates to renew.{{ end }}
       <<: *texts
 
+  # The exporter fires this when the log cleaner has given up a partition or died, or a growing replica has been far larger than its peers for an hour.
+  # Default wait: 1 min.
+  - alert: KafkaCompactionStopped
+    expr: |-
+      max by (job, namespace, cluster, kafka_cluster) (
+        kafka_ha_alert_firing_text_id{alertname="KafkaCompactionStopped"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaCompactionStopped"}[5m])
+      ) > 0
+      unless on (job, namespace, cluster, kafka_cluster) max by (job, namespace, cluster, kafka_cluster) (kafka_ha_alert_state{alertname="KafkaCompactionStopped"} or last_over_time(kafka_ha_alert_state{alertname="KafkaCompactionStopped"}[2m]) > 0) == 0
+      unless on (job, namespace, cluster, kafka_cluster) (last_over_time(kafka_ha_alert_planned{alertname="KafkaCompactionStopped"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaCompactionStopped"}[2m]) == 1)
+    labels: *warning
+    annotations:
+      summary: A replica of a compacted topic is no longer compacted, and keeps growing.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A replica of a compacted topic is no longer compacted, and keeps growing. This may be out of date: no exporter has details now. Search the brokers' logs for errors of kafka-log-cleaner-thread.{{ end }}
+      <<: *texts
+
+  # The exporter fires this when clients have taken over 20 producer ids a second for 9 minutes.
+  # Default wait: 30 s.
+  - alert: KafkaProducerIdFlood
+    expr: |-
+      max by (job, namespace, cluster, kafka_cluster) (
+        kafka_ha_alert_firing_text_id{alertname="KafkaProducerIdFlood"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaProducerIdFlood"}[5m])
+      ) > 0
+      unless on (job, namespace, cluster, kafka_cluster) max by (job, namespace, cluster, kafka_cluster) (kafka_ha_alert_state{alertname="KafkaProducerIdFlood"} or last_over_time(kafka_ha_alert_state{alertname="KafkaProducerIdFlood"}[2m]) > 0) == 0
+      unless on (job, namespace, cluster, kafka_cluster) (last_over_time(kafka_ha_alert_planned{alertname="KafkaProducerIdFlood"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaProducerIdFlood"}[2m]) == 1)
+    labels: *warning
+    annotations:
+      summary: Clients keep creating producers, whose ids fill the brokers' heap.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Clients keep creating producers, whose ids fill the brokers' heap. This may be out of date: no exporter has details now. Find the application that creates a producer for each record or request.{{ end }}
+      <<: *texts
+
+- name: kafka-ha-kafka-2
+  interval: 5s
+  rules:
+  # The exporter fires this when a topic has received no record for longer than its max-silence in topic.limits.
+  # Default wait: 30 s.
+  - alert: KafkaTopicSilent
+    expr: |-
+      max without (alertname, routing_id, instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (label_replace(label_replace(label_replace(
+        kafka_ha_alert_firing_text_id{alertname="KafkaTopicSilent"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaTopicSilent"}[5m])
+      , "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)"), "severity", "warning", "severity", "")) > 0
+      unless on (job, namespace, cluster, kafka_cluster, topic) max by (job, namespace, cluster, kafka_cluster, topic) (kafka_ha_alert_state{alertname="KafkaTopicSilent"} or last_over_time(kafka_ha_alert_state{alertname="KafkaTopicSilent"}[2m]) > 0) == 0
+      unless on (job, namespace, cluster, kafka_cluster, topic) (last_over_time(kafka_ha_alert_planned{alertname="KafkaTopicSilent"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaTopicSilent"}[2m]) == 1)
+    labels: &from-group-limits { severity: '{{ $labels.severity }}', component: kafka }
+    annotations:
+      summary: A topic has received no record for longer than its limit.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A topic has received no record for longer than its limit. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check that the producers run, and look for errors in their logs.{{ end }}
+      <<: *texts
+
   # The exporter fires this when a broker is known to run, but the exporter's connections to it fail.
   # Default wait: 30 s.
   - alert: KafkaHaCannotConnect
@@ -592,9 +643,6 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
       <<: *texts
 
-- name: kafka-ha-kafka-2
-  interval: 5s
-  rules:
   # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
   # Default wait: 4 min.
   - alert: KafkaHaRemoteLogsNotRead
@@ -625,7 +673,7 @@ groups:
       , "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)"), "severity", "warning", "severity", "")) > 0
       unless on (job, namespace, cluster, kafka_cluster, consumergroup) max by (job, namespace, cluster, kafka_cluster, consumergroup) (kafka_ha_alert_state{alertname="KafkaConsumerGroupBehind"} or last_over_time(kafka_ha_alert_state{alertname="KafkaConsumerGroupBehind"}[2m]) > 0) == 0
       unless on (job, namespace, cluster, kafka_cluster, consumergroup) (last_over_time(kafka_ha_alert_planned{alertname="KafkaConsumerGroupBehind"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaConsumerGroupBehind"}[2m]) == 1)
-    labels: &from-group-limits { severity: '{{ $labels.severity }}', component: kafka }
+    labels: *from-group-limits
     annotations:
       summary: A consumer group has high lag.
       description: |-

@@ -1,6 +1,7 @@
 /** The dashboard for brokers and partitions: what is down, the impact of outages, and the risks for the next failure. */
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard'
 import { canaryRow } from './canary.ts'
+import { earlyWarningsRow } from './early-warnings.ts'
 import { page } from './frame.ts'
 import { brokerState, brokerStates, downFirst, unhealthyOverTime, partitionStates, whyDown } from './overview.ts'
 import { duration, graph, list, redFromOne, states, type AnyPanel, type Texts } from './panels.ts'
@@ -32,6 +33,7 @@ export function brokers(): Dashboard {
         panels: [dataLoss(), turns()],
       },
       canaryRow(),
+      earlyWarningsRow(),
       { title: 'When do TLS certificates expire?', isCollapsed: true, panels: [certificates()] },
     ],
   })
@@ -253,6 +255,7 @@ const riskTexts: Texts = {
   rf_one: ['replication factor 1', 'text'],
   internal_topic_rf_one: ['replication factor 1', 'text'],
   min_isr_equals_rf: ['acks=all tolerates no failure', 'text'],
+  not_compacted: ['retention can delete its state', 'text'],
   unclean_election_enabled: ['unclean elections are allowed', 'text'],
   single_rack: ['all replicas in one rack', 'text'],
   rack_missing: ['some brokers have no rack', 'text'],

@@ -42,6 +42,10 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     repair: onBuild('testbed/trials/repair/main.ts', 'an operator follows each step at once'),
     'own-connections': onBuild('testbed/trials/own-connections/main.ts', "only the exporter's connections fail"),
     recurring: onBuild('testbed/trials/recurring/main.ts', 'faults that come and go'),
+    'early-warnings': onBuild(
+      'testbed/trials/early-warnings/main.ts',
+      'stopped compaction, producer ids and silent topics',
+    ),
     alerts: onBuild('testbed/monitoring/matrix.ts', 'outages with a real Prometheus and Alertmanager'),
     upgrade: onBuild('testbed/monitoring/upgrade.ts', 'an upgrade and a rollback in the middle of an outage'),
     vmalert: onSource('test/outputs/rules/vmalert.ts', 'the rules on a real vmalert'),

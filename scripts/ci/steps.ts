@@ -81,6 +81,8 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['own-connections',       'all',  'paired', "only the exporter's connections fail",      root(shell('npm run trial -- own-connections --minutes 4'))],
   ['recurring-kraft',       'all',  'paired', 'faults that come and go, with KRaft',       root(shell('npm run trial -- recurring pauses:3:10 mtu'))],
   ['recurring-zookeeper',   'all',  'paired', 'faults that come and go, with ZooKeeper',   root(shell('npm run trial -- recurring flaps:6:20 own-loss:30 --kafka 2.6.0'))],
+  ['warnings-kraft',        'all',  'paired', 'faults that build up, with KRaft',          shell('npm run trial -- early-warnings')],
+  ['warnings-zookeeper',    'all',  'paired', 'faults that build up, with ZooKeeper',      shell('npm run trial -- early-warnings --deployment --kafka 2.6.0')],
   ['integration-security',  'all',  'paired', 'TLS, authentication and addresses',         manual(integration('addresses ca-files certificates connections controller-listener hostile java-parsers kerberos logins named secured'))],
   ['integration-zookeeper', 'all',  'paired', 'ZooKeeper, and the migration to KRaft',     integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],
   ['integration-alerts',    'all',  'paired', 'alerts and consumer groups',                integration('alerts groups')],

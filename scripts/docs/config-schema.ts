@@ -5,6 +5,7 @@
  */
 import { extensionPrefix } from '../../src/config/input/config-file.ts'
 import type { LimitKey } from '../../src/config/values/group-limits.ts'
+import type { TopicLimitKey } from '../../src/config/values/topic-limits.ts'
 import { OPTION_NAMES, optionNamed, type OptionName } from '../../src/config/options.ts'
 import { switchWords, type Shape } from '../../src/config/values/values.ts'
 import { clusterNamePattern } from '../../src/model/settings/fleet.ts'
@@ -62,13 +63,16 @@ const shapes: Readonly<Record<Extract<Shape, string>, (reader: Reader) => Schema
     anyOf: [{ type: ['string', 'null'] }, { const: 0 }],
     pattern: trimmed('0|([0-9.]+(ms|s|m|h|d|w))+'),
   }),
-  limits: () => {
-    const properties = Object.entries(limitShapes).map(([key, shape]) => [key, valueSchema(shape, 'exporter')] as const)
-    return {
-      ...list,
-      items: { type: ['object'], additionalProperties: false, properties: Object.fromEntries(properties) },
-    }
-  },
+  limits: () => entriesOf(limitShapes),
+  topic_limits: () => entriesOf(topicLimitShapes),
+}
+
+function entriesOf(keys: Readonly<Record<string, Shape>>): Schema {
+  const properties = Object.entries(keys).map(([key, shape]) => [key, valueSchema(shape, 'exporter')] as const)
+  return {
+    ...list,
+    items: { type: ['object'], additionalProperties: false, properties: Object.fromEntries(properties) },
+  }
 }
 
 export const limitShapes: Readonly<Record<LimitKey, Shape>> = {
@@ -78,6 +82,14 @@ export const limitShapes: Readonly<Record<LimitKey, Shape>> = {
   'max-records': 'text_or_number',
   wait: 'duration',
   severity: { words: ['critical', 'warning'], aliases: [] },
+  labels: 'pairs',
+  ignore: 'switch',
+}
+
+const topicLimitShapes: Readonly<Record<TopicLimitKey, Shape>> = {
+  topic: 'list',
+  'max-silence': 'duration',
+  severity: limitShapes.severity,
   labels: 'pairs',
   ignore: 'switch',
 }

@@ -1,7 +1,7 @@
 /** Turns individually valid settings into `Config`, and validates the options that depend on each other. */
 import { factNames, sources, type FactName } from '../model/sources.ts'
 import { clusterLabels } from '../model/settings/alerts.ts'
-import { alertNames, alertRules, isAboutGroup, type AlertName } from '../engine/tracking/faults/alerts.ts'
+import { alertNames, alertRules, isRouted, type AlertName } from '../engine/tracking/faults/alerts.ts'
 import { maxCanaryIntervalMs, minCanaryIntervalMs } from '../model/facts/canary.ts'
 import { logsConfig } from './logs.ts'
 import { stateFile } from './state-files.ts'
@@ -21,6 +21,7 @@ import type {
 import type { Validator } from './validator.ts'
 import { optionsWithPrefix } from './options.ts'
 import { groupLimitsConfig } from './values/group-limits.ts'
+import { topicLimitsConfig } from './values/topic-limits.ts'
 import { rolesConfig } from './security/roles.ts'
 import { readToken } from './security/token.ts'
 import { saslConfig } from './security/sasl.ts'
@@ -81,6 +82,7 @@ export function assemble(
     ...constantLabels(validator),
     topics: { filter: settings['topic.filter'], exclude: settings['topic.exclude'] },
     exportedTopicKeys: exportedTopicKeys(validator),
+    topicLimits: topicLimitsConfig(validator),
     groups: {
       filter: settings['group.filter'],
       exclude: settings['group.exclude'],
@@ -255,9 +257,9 @@ function alertsConfig(validator: Validator): AlertsConfig | undefined {
   const reserved = settings['alert.labels'].find(([name]) => ['alertname', 'severity'].includes(name))
   if (reserved !== undefined)
     validator.problem(['alert.labels'], `${reserved[0]} is set by each alert and cannot be overridden`)
-  // Alerts about groups are never disabled by severity here, because an entry of group.limits can make them critical.
+  // Routed alerts are never disabled by severity here, because an entry of the limits can make them critical.
   const isBelowSeverity = (name: AlertName): boolean =>
-    settings['alert.severity'] === 'critical' && alertRules[name].severity !== 'critical' && !isAboutGroup(name)
+    settings['alert.severity'] === 'critical' && alertRules[name].severity !== 'critical' && !isRouted(name)
   const disabled = alertNames.filter(isBelowSeverity).map((name) => [name, Infinity] as const)
   return {
     alertmanagers,

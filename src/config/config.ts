@@ -4,6 +4,7 @@
  */
 import type { Address } from '../model/helpers/address.ts'
 import type { GroupLimits } from '../model/settings/group-limits.ts'
+import type { TopicLimit } from '../model/settings/topic-limits.ts'
 import type { JwtTemplate } from '../model/settings/jwt-template.ts'
 import type { KerberosUser } from '../model/settings/kerberos-user.ts'
 import type { Roles } from '../model/settings/roles.ts'
@@ -30,6 +31,7 @@ export interface Config {
   readonly topics: NameFilter
   /** The configs of each topic that are exported. */
   readonly exportedTopicKeys: readonly string[]
+  readonly topicLimits: readonly TopicLimit[]
   readonly groups: GroupsConfig
   /**
    * Which sources are enabled. ZooKeeper sources also require `--zookeeper.server`, the log source a log path, and the

@@ -65,9 +65,11 @@ export function loadConfig(
     ? assembleFleet(top, entries, env, files, findings)
     : { config: assemble(createValidator(top, files, findings), env), clusters: undefined }
   problems.push(...kerberosConflicts(clusters?.values() ?? [config]))
-  const lists = [flags, environment, file].flatMap(({ given }) => given.get('group.limits')?.origin ?? [])
-  for (const origin of lists.slice(1))
-    findings.warnings.push(`${origin} has no effect: ${lists[0]} replaces the whole list`)
+  for (const name of ['group.limits', 'topic.limits'] as const) {
+    const lists = [flags, environment, file].flatMap(({ given }) => given.get(name)?.origin ?? [])
+    for (const origin of lists.slice(1))
+      findings.warnings.push(`${origin} has no effect: ${lists[0]} replaces the whole list`)
+  }
   if (problems.length > 0 && file.likelyCause !== undefined) problems.unshift(file.likelyCause)
   if (problems.length > 0) return { ok: false, message: [...new Set(problems)].join('\n') }
   return {

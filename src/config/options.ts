@@ -36,6 +36,7 @@ import {
   words,
 } from './values/values.ts'
 import { lagLimit, limitEntries } from './values/group-limits.ts'
+import { topicLimitEntries } from './values/topic-limits.ts'
 import { saslExtensions } from './values/sasl-extensions.ts'
 import { topicConfigKeys } from './values/topic-config.ts'
 
@@ -226,6 +227,10 @@ export const OPTIONS = {
     'Configs of each topic to export, such as retention.ms or cleanup.policy. Without a value, or with all: the twelve numeric ones in docs/reference/metrics.md.',
   ),
   'topic.record-times': names(toggle(), "Export the time of each topic's oldest and newest record."),
+  'topic.limits': names(
+    topicLimitEntries(),
+    'List of topics that must keep receiving records; the first entry that matches applies. Keys: topic, max-silence, severity, labels, ignore. See docs/topics/silent-topics.md.',
+  ),
   'group.filter': names(pattern(), 'Consumer groups to export; same syntax.', '.*'),
   'group.exclude': names(pattern(), 'Consumer groups to exclude.', '^$'),
   'group.granularity': names(

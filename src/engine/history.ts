@@ -29,6 +29,9 @@ import {
   type Disagreements,
   type ZnodeDisagreements,
 } from './subjects/disagreements.ts'
+import { noCompactionHistory, type CompactionHistory } from './subjects/compaction/compaction.ts'
+import { noProducerIds, type ProducerIdHistory } from './subjects/producer-ids.ts'
+import type { TopicActivity } from './subjects/topics/activity.ts'
 import type { HeldGroups } from './subjects/held/lag.ts'
 import type { HeldOffsets } from './subjects/held/offsets.ts'
 import type { Memo } from './subjects/memo.ts'
@@ -126,6 +129,9 @@ export interface History extends Coordination {
   readonly commitProofs: CommitProofs
   readonly degradation: DegradationHistory
   readonly canary: CanaryHistory
+  readonly compaction: CompactionHistory
+  readonly producerIds: ProducerIdHistory
+  readonly topicActivity: TopicActivity | undefined
   /** The newest summary of the log files. It is kept however old it is, because its counters must not decrease. */
   readonly logs: Logs | undefined
   readonly serverLogs: readonly ServerLog[]
@@ -197,6 +203,9 @@ export function firstHistory(now: Instant): History {
     copySamples: [],
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
+    compaction: noCompactionHistory,
+    producerIds: noProducerIds,
+    topicActivity: undefined,
     stalls: noStallHistory,
     unresponsiveFollowers: noUnresponsiveFollowers,
     commitProofs: noCommitProofs,
@@ -236,6 +245,9 @@ export function forgetCluster(history: History): History {
     copySamples: [],
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
+    compaction: noCompactionHistory,
+    producerIds: noProducerIds,
+    topicActivity: undefined,
     stalls: noStallHistory,
     unresponsiveFollowers: noUnresponsiveFollowers,
     commitProofs: noCommitProofs,
@@ -260,11 +272,11 @@ const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => P
   zookeeper: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'zookeeper') }),
   quorum: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'kraft') }),
   sessions: ({ sessions }) => ({ sessions: { ...sessions, brokers: new Map() } }),
-  znodes: () => ({ znodeDisagreements: noZnodeDisagreements }),
+  znodes: () => ({ znodeDisagreements: noZnodeDisagreements, producerIds: noProducerIds }),
   disks: () => ({ disks: noDisks }),
-  offsets: () => ({ heldOffsets: undefined }),
+  offsets: () => ({ heldOffsets: undefined, topicActivity: undefined }),
   groups: () => ({ groups: undefined, stalledGroups: undefined, heldGroups: undefined }),
-  logs: () => ({ logs: undefined, serverLogs: [] }),
+  logs: () => ({ logs: undefined, serverLogs: [], producerIds: noProducerIds }),
   // Keep `lostAt`, so that the alert about lost records lasts as long as usual.
   canary: ({ canary }) => ({ canary: { ...noCanaryHistory, lostAt: canary.lostAt } }),
 }

@@ -81,6 +81,7 @@ export interface StoreOptions {
   /** See `View.canaryTopic`. */
   readonly canaryTopic?: string | undefined
   readonly groupLimits?: GroupLimits | undefined
+  readonly topicLimits?: View['topicLimits']
   /** If set, every fact is judged at once. Tests use this mode as the reference. */
   readonly judgesAlways?: boolean
 }
@@ -177,7 +178,8 @@ export class Store {
     const at = options.clock()
     const history = firstHistory(at)
     this.#alertedAt = at.mono
-    const view: View = { ...emptyView, canaryTopic: options.canaryTopic, groupLimits: options.groupLimits }
+    const { canaryTopic, groupLimits, topicLimits } = options
+    const view: View = { ...emptyView, canaryTopic, groupLimits, topicLimits }
     const judgement = judge(view, history, at)
     const conditions = nextConditions([], view, judgement, at, () => true)
     const { bootstrapServers, clientFiles } = options
@@ -327,9 +329,9 @@ export class Store {
   reconfigure(options: Omit<StoreOptions, 'clock'>): void {
     this.#options = { ...this.#options, ...options }
     this.#state = { ...this.#state, bootstrapServers: options.bootstrapServers, clientFiles: options.clientFiles }
-    const { canaryTopic, groupLimits } = options
+    const { canaryTopic, groupLimits, topicLimits } = options
     this.#change(({ view: before, history }) => {
-      const view = { ...before, canaryTopic, groupLimits }
+      const view = { ...before, canaryTopic, groupLimits, topicLimits }
       // The canary's partitions are never an outage, so all partitions are judged anew, also those of stale metadata.
       const isOutdated = canaryTopic !== before.canaryTopic && history.topology !== undefined
       return isOutdated ? applyNewFact(history, view, 'topology', this.#now(), this.#options) : { view, history }

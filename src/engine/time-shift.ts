@@ -40,6 +40,7 @@ const history = someFieldsOf<History>({
   degradation: someFieldsOf({ notWriting: valuesOf(time) }),
   disks: someFieldsOf({ brokers: valuesOf(someFieldsOf({ at: instant })) }),
   canary: someFieldsOf({ lostAt: time }),
+  topicActivity: someFieldsOf({ lastRecordAt: times }),
   stalledGroups: someFieldsOf({ value: eachOf(someFieldsOf({ since: time })) }),
   dataLoss,
   sessions,

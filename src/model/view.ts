@@ -4,6 +4,7 @@
  */
 import type { EpochQueries } from './facts/epochs.ts'
 import type { GroupLimits } from './settings/group-limits.ts'
+import type { TopicLimit } from './settings/topic-limits.ts'
 import type { Instant } from './time/instant.ts'
 import type { KnownBrokers } from './facts/liveness.ts'
 import { factNames, type FactName, type Facts } from './sources.ts'
@@ -34,6 +35,8 @@ export type View = { readonly [K in FactName]: Observed<Facts[K]> | undefined } 
   readonly canaryTopic?: string | undefined
   /** The configured limits for consumer lag. This field never goes stale. */
   readonly groupLimits?: GroupLimits | undefined
+  /** The configured limits for the silence of topics. This field never goes stale. */
+  readonly topicLimits?: readonly TopicLimit[] | undefined
   /** The queries that the source `epochs` has to send. */
   readonly epochQueries?: EpochQueries | undefined
 }

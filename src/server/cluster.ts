@@ -63,6 +63,8 @@ import { awaitedPolls } from '../engine/questions/first-polls.ts'
 import { Store, tickMs, type State } from '../engine/store.ts'
 import { turnSection } from '../outputs/state-file/turns-section.ts'
 import type { WebDeps } from '../outputs/web/contract.ts'
+import { compactionSection } from '../outputs/state-file/compaction-section.ts'
+import { topicActivitySection } from '../outputs/state-file/topic-activity-section.ts'
 import { migrationSection } from '../outputs/state-file/migration-section.ts'
 
 /**
@@ -204,6 +206,8 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     turnSection(store, clock),
     groupSection(store, clock),
     migrationSection(store),
+    compactionSection(store),
+    topicActivitySection(store, clock),
     forRules.section,
     heldAlertSection(forRules.held),
     optionalSection(() => alerts?.section),
@@ -345,7 +349,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   }
 }
 
-function storeSettings({ name, kafka, canary, groups, reload, sources: enabled }: Config) {
+function storeSettings({ name, kafka, canary, groups, topicLimits, reload, sources: enabled }: Config) {
   const ofControllers = kafka.controllerSecurity?.commandConfig
   const path = (kafka.tls ?? kafka.sasl ?? kafka.controllerSecurity) && reload.file
   return {
@@ -359,6 +363,7 @@ function storeSettings({ name, kafka, canary, groups, reload, sources: enabled }
     brokerRetentionMs: kafka.brokerRetentionMs,
     canaryTopic: enabled.canary ? canary.topic : undefined,
     groupLimits: groups.limits,
+    topicLimits,
   }
 }
 

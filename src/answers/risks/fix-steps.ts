@@ -92,6 +92,7 @@ const runAgain = 'Afterwards, run check again for'
 type Remedy =
   /** The names of the steps in this file. `replicas` stands for new replicas or a new min ISR. */
   | 'unclean_election'
+  | 'compaction'
   | 'replicas'
   | 'spread'
   | 'same_default'
@@ -117,6 +118,7 @@ const remedies: Readonly<Record<RiskKind, Remedy>> = {
   'topic unclean_election_enabled': 'unclean_election',
   'topic rf_one': 'replicas',
   'topic min_isr_equals_rf': 'replicas',
+  'topic not_compacted': 'compaction',
   'cluster zookeeper_quorum_small': 'servers',
   'cluster kraft_quorum_small': 'servers',
   'broker controlled_shutdown_disabled': () => ['controlled.shutdown.enable=true'],
@@ -204,8 +206,9 @@ export function fixesOf(
     planBlocker === undefined ? cordonText : reassignmentBlockerTexts[planBlocker],
   )
   const steps = [
-    // Certificate renewals come first, because only this risk has a deadline.
+    // Certificates and retention come first, because these risks have a deadline.
     ...renewalSteps(context),
+    ...compactionSteps(context),
     ...internalTopicSteps(context),
     ...uncleanElectionSteps(context),
     // Leftovers, such as an old throttle, are removed before the reassignment, which sets a throttle of its own.
@@ -263,6 +266,15 @@ function renewalSteps({ state }: Context): readonly LinkedStep[] {
   return risk === undefined
     ? []
     : [linked(renewalSentences(risk.certificates, risk.isManaged).join(' '), fixedBy('renewal'))]
+}
+
+function compactionSteps({ found, tools }: Context): readonly LinkedStep[] {
+  const topics = found.get('topic not_compacted') ?? []
+  const named = topics.slice(0, maxTopicsInCommand).filter((name) => isPrintable(name))
+  if (named.length === 0) return []
+  const text = `Compact ${list(named)}, unless an application of your own uses that name: compaction keeps only the last record of each key.`
+  const command = tools.setTopicConfig(named, 'cleanup.policy=compact')
+  return [linked(text + moreTopics(topics.length - named.length), fixedBy('compaction'), [command])]
 }
 
 function internalTopicSteps({ state, tools }: Context): readonly LinkedStep[] {

@@ -28,7 +28,37 @@ function asNotice<Kind extends NoticeKind>(fault: ShownFault<Kind>, state: State
   return { text, advice }
 }
 
+const producerIdGaps = {
+  unwatched: "that needs ZooKeeper, or the controllers' logs",
+  no_line:
+    "the followed logs have shown no new block of ids. With KRaft, that needs a controller's log of Kafka 3.6 or newer",
+  measuring: 'the exporter has not yet watched it for 9 minutes',
+}
+
 export const forecastWordings: { readonly [Kind in ForecastKind]: ForecastWording<Kind> } = {
+  compaction_stopped: {
+    forecast: asNotice,
+    coverage: ({ compared, uncompared, followsLogs }) => ({
+      checked: [
+        compared > 0 &&
+          `Compaction of ${count(compared, 'topic')}, by the sizes of the replicas. A stop takes an hour to show.`,
+        followsLogs && 'Errors of the log cleaner, if the followed logs include both log-cleaner.log and server.log.',
+      ],
+      unchecked: [
+        uncompared > 0 && `The replicas of ${count(uncompared, 'compacted topic')} cannot be compared by size.`,
+        !followsLogs &&
+          compared + uncompared > 0 &&
+          "Compaction that stops on all replicas of a partition: only the brokers' logs show that.",
+      ],
+    }),
+  },
+  producer_id_flood: {
+    forecast: asNotice,
+    coverage: (coverage) => ({
+      checked: [coverage === 'checked' && 'The rate of new producer ids.'],
+      unchecked: [coverage !== 'checked' && `The rate of new producer ids: ${producerIdGaps[coverage]}.`],
+    }),
+  },
   certificate_expiring: {
     forecast: asNotice,
     coverage: ({ read, unreadBrokers, hasReadBroker }) => ({

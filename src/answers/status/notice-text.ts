@@ -28,6 +28,9 @@ import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
 import { exitingVoters } from '../../engine/questions/quorum/exiting-voters.ts'
 import { votersOf } from '../../engine/questions/servers/repeated-errors.ts'
+import { compactionText } from './compaction.ts'
+import { producerIdFloodText } from './producer-ids.ts'
+import { silentTopicText, unmatchedTopicLimitText } from './silent-topics.ts'
 import { recoveredText } from './recovered.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
@@ -153,6 +156,10 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
       advice: renewalSentences(detailsOf(faults), judgement.service.isManaged).join(' '),
     },
   ],
+  producer_id_flood: each(producerIdFloodText),
+  compaction_stopped: (faults) => compactionText(detailsOf(faults)),
+  topic_silent: (faults) => [silentTopicText(detailsOf(faults))],
+  topic_limit_unmatched: each(unmatchedTopicLimitText),
   min_isr_restored: each(unknowns.minIsrRestoredText),
   recovered: each(recoveredText),
 }

@@ -41,6 +41,13 @@ export interface TopicStatus extends TopicSummary {
   readonly toleratedFailuresForReads?: number | undefined
   readonly replicationFactor?: number | undefined
   readonly minIsr?: number | undefined
+  /** When the exporter last saw a record arrive. Absent if it has seen none, or cannot read all partitions now. */
+  readonly lastRecordAt?: string | undefined
+  /** For how long the exporter has watched the topic without a new record. */
+  readonly silenceSeconds?: number | undefined
+  /** The topic's limit in `topic.limits`, and whether the silence is beyond it. */
+  readonly maxSilenceSeconds?: number | undefined
+  readonly isSilentTooLong?: boolean | undefined
   /** What the answer could not take into account, as sentences. */
   readonly notChecked: readonly string[]
   /** False if the leaders and ISRs in `partitions` are only the last known ones. */

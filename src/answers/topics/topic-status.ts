@@ -16,6 +16,7 @@ import {
   topicNamed,
   topicSettings,
 } from '../../engine/questions/topics/details.ts'
+import { silenceOf } from '../../engine/questions/topics/silence.ts'
 import type { State } from '../../engine/store.ts'
 import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
 import { judgeTopic } from '../../engine/tracking/topic-verdicts.ts'
@@ -55,12 +56,23 @@ export function topicStatusOf(state: State, request: TopicRequest): TopicStatus 
     ...topicSummaryOf(state, verdict),
     toleratedFailuresForReads: verdict.tolerance.failuresForReads,
     ...settings,
+    ...silenceFields(state, name),
     notChecked: verdict.writes.answer === 'yes' ? notChecked(state, settings.minIsr) : [],
     isMetadataCurrent: areLeadersCurrent(state),
     partitions: rows.items.map((row) => partitionStatusOf(state, table, row)),
     morePartitions: rows.total - rows.end,
     ...groupsOf(state, request),
     risks: risksOfTopic(state, table, topic),
+  }
+}
+
+function silenceFields(state: State, name: string) {
+  const { lastRecordAt, silentMs, limit, isOverLimit } = silenceOf(state, name) ?? {}
+  return {
+    lastRecordAt: lastRecordAt === undefined ? undefined : new Date(lastRecordAt).toISOString(),
+    silenceSeconds: silentMs && Math.floor(silentMs / 1_000),
+    maxSilenceSeconds: limit && limit.maxSilenceMs / 1_000,
+    isSilentTooLong: isOverLimit,
   }
 }
 

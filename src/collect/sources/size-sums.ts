@@ -24,6 +24,7 @@ export class SizeSums {
   readonly #partitionBytes: Float64Array
   readonly #isFromLeader: Uint8Array
   readonly #outOfSyncBytes = new Map<number, Map<number, number>>()
+  readonly #replicaBytes: Float64Array
 
   constructor(partitions: Partitions) {
     const { topics, partition } = partitions.layout
@@ -32,6 +33,7 @@ export class SizeSums {
     this.#reported = new Int32Array(topics.length)
     this.#partitionBytes = new Float64Array(partition.length).fill(Number.NaN)
     this.#isFromLeader = new Uint8Array(partition.length)
+    this.#replicaBytes = new Float64Array(partitions.replicas.values.length).fill(Number.NaN)
   }
 
   /** Each `yield` ends a slice of the work. */
@@ -60,6 +62,7 @@ export class SizeSums {
           this.#reported[t] = (this.#reported[t] ?? 0) + 1
           this.#addReplica(row, broker, bytes)
           if (!listHas(isr, row, broker)) outOfSync.set(row, bytes)
+          this.#replicaBytes[assigned.values.indexOf(broker, assigned.starts[row])] = bytes
           rows.push(row)
         }
         this.#topicBytes[t] = (this.#topicBytes[t] ?? 0) + sum
@@ -91,6 +94,7 @@ export class SizeSums {
       topicBytes: this.#topicBytes,
       partitionBytes: this.#partitionBytes,
       outOfSyncBytes: this.#outOfSyncBytes,
+      replicas: { partitions: this.#partitions, bytes: this.#replicaBytes },
     }
   }
 }

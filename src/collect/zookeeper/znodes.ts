@@ -167,6 +167,18 @@ export function readMigration(send: SendQuery, path: string): Promise<Result<Mig
 }
 
 /**
+ * Reads `/latest_producer_id_block`, such as `{"version":1,"broker":2,"block_start":"3000","block_end":"3999"}`. The
+ * znode is empty until a broker takes the first block.
+ */
+export function readProducerIdCounter(send: SendQuery, path: string): Promise<Result<number | undefined>> {
+  const parse = (data: Buffer): number | undefined => {
+    const start = data.length === 0 ? 0 : Number(jsonFieldsOf(data)['block_start'])
+    return Number.isSafeInteger(start) ? start : undefined
+  }
+  return readNode<number | undefined>(send, path, parse, 0)
+}
+
+/**
  * Reads `/controller_epoch`. An election writes the epoch and creates `/controller` in one transaction, so both have
  * the same zxid. An epoch that was written later than `/controller` therefore comes from no election (`isUnclaimed`).
  */

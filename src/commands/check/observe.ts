@@ -146,6 +146,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     brokerRetentionMs: given.kafka.brokerRetentionMs,
     canaryTopic: given.canary.topic === '' ? undefined : given.canary.topic,
     groupLimits: given.groups.limits,
+    topicLimits: given.topicLimits,
     judgesAlways: true,
   })
   const errors: unknown[] = []

@@ -110,7 +110,7 @@ function readOptions(content: unknown, path: string, entry?: string): GivenValue
   function readMapping(value: unknown, prefix: string): void {
     if (!isMapping(value)) {
       // `zookeeper: zk1:2181` is most likely meant as `zookeeper: {server: zk1:2181}`.
-      const meant = prefix === '' ? undefined : holdsLimits(value) ? 'group.limits' : optionMeantBy(prefix)
+      const meant = prefix === '' ? undefined : (limitsIn(value) ?? optionMeantBy(prefix))
       const advice = meant === undefined || optionNamed(meant).notInFile ? '' : `: write ${asYaml(meant)}`
       problems.push(`${originOf(prefix)}: must be a mapping of keys to values${advice}`)
       return
@@ -163,7 +163,7 @@ function suggestion(name: string, key: string, value: unknown): string {
   const positive = name.replace(/(^|\.)no-/, '$1')
   const off = positive === name ? undefined : optionMeantBy(positive)
   if (off !== undefined && optionNamed(off).type.switch) return `unknown key: write ${asYaml(off, 'false')}`
-  const meant = holdsLimits(value) ? 'group.limits' : (optionInSingular(name, value) ?? optionMeantBy(name))
+  const meant = limitsIn(value) ?? optionInSingular(name, value) ?? optionMeantBy(name)
   if (meant === undefined || optionNamed(meant).notInFile) {
     const near = nearestKey(name, value)
     return `unknown key; ${near === undefined ? 'see --help-all' : `did you mean ${near}?`}`
@@ -171,10 +171,12 @@ function suggestion(name: string, key: string, value: unknown): string {
   return `${key.includes('.') ? 'keys are nested' : 'unknown key'}: write ${asYaml(meant)}`
 }
 
-/** Whether the value is a list of limits, or has one under `limits`. */
-function holdsLimits(value: unknown): boolean {
+/** The option that is meant if the value is a list of limits, or has one under `limits`. */
+function limitsIn(value: unknown): 'group.limits' | 'topic.limits' | undefined {
   const list = isMapping(value) && 'limits' in value ? value.limits : value
-  return Array.isArray(list) && list.some((item) => isMapping(item) && ('group' in item || 'max-lag' in item))
+  const has = (key: string): boolean => Array.isArray(list) && list.some((item) => isMapping(item) && key in item)
+  if (has('max-silence')) return 'topic.limits'
+  return has('group') || has('max-lag') ? 'group.limits' : undefined
 }
 
 /**

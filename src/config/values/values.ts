@@ -21,6 +21,7 @@ export type Shape =
   | 'pairs'
   | 'waits'
   | 'limits'
+  | 'topic_limits'
   | { readonly words: readonly string[]; readonly aliases: readonly string[] }
 
 /** Parses an option's value, which is a string (flag, environment) or any YAML value. */

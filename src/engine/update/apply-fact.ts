@@ -20,6 +20,9 @@ import { nextUncleanTopics } from '../subjects/data-loss/unclean-topics.ts'
 import { nextLeaderEnds } from '../subjects/data-loss/leader-ends.ts'
 import { nextMigration } from '../subjects/migration/memory.ts'
 import { nextControllerChanges } from '../subjects/quorum/controller.ts'
+import { nextCompaction } from '../subjects/compaction/compaction.ts'
+import { nextProducerIds } from '../subjects/producer-ids.ts'
+import { nextActivity } from '../subjects/topics/activity.ts'
 import type { History } from '../history.ts'
 import { beginUpdate } from './begin.ts'
 import {
@@ -163,6 +166,12 @@ function applyOnce(
       unresponsiveFollowers: writeUpdate.unresponsiveFollowers,
       commitProofs: writeUpdate.commitProofs,
       canary: writeUpdate.canary,
+      compaction: nextCompaction(before.compaction, view, arrived, now.mono),
+      producerIds: nextProducerIds(before.producerIds, view, [before.brokerStates, brokerUpdate.brokerStates], now),
+      topicActivity:
+        arrived === 'offsets' && view.offsets !== undefined
+          ? nextActivity(before.topicActivity, view.offsets, view.timestamps, now)
+          : before.topicActivity,
       logs,
       serverLogs:
         logs?.newest === before.logs?.newest

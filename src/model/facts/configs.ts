@@ -86,6 +86,10 @@ export interface TopicConfig {
   readonly isCompacted?: boolean
   /** cleanup.policy lacks `delete`, so retention removes nothing. */
   readonly isCompactOnly?: boolean
+  /** The response had no cleanup.policy. */
+  readonly isPolicyUnknown?: boolean
+  /** For a compacted topic: its segment.bytes and min.cleanable.dirty.ratio. */
+  readonly cleaner?: { readonly segmentBytes: number; readonly dirtyRatio: number }
   /** The records are on object storage, and not on the brokers (KIP-1150). */
   readonly isDiskless?: boolean
   /** Absent unless the topic is tiered. */

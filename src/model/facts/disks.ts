@@ -1,4 +1,4 @@
-import type { Layout } from './topology.ts'
+import type { Layout, Partitions } from './topology.ts'
 
 /** One of a broker's log directories (`log.dirs`). The field names are keys of the state file. */
 export interface LogDir {
@@ -71,4 +71,12 @@ export interface Sizes {
    * an entry.
    */
   readonly outOfSyncBytes?: ReadonlyMap<number, ReadonlyMap<number, number>> | undefined
+  readonly replicas?: ReplicaSizes
+}
+
+/** The size of each replica, with the assignment and the ISRs at the time of the poll. */
+export interface ReplicaSizes {
+  readonly partitions: Partitions
+  /** Parallel to `partitions.replicas.values`. NaN if the broker did not report the replica. */
+  readonly bytes: Float64Array
 }

@@ -21,6 +21,8 @@ export interface Znodes {
   readonly controller: ControllerNode | undefined
   readonly controllerEpoch?: ControllerEpoch | undefined
   readonly migration?: MigrationZnode | undefined
+  /** The first id of the newest block of producer ids, from `/latest_producer_id_block`. */
+  readonly producerIdCounter?: number | undefined
   /** The children of `/brokers/topics`. */
   readonly topics?: ReadonlySet<string> | undefined
   /** Topics that are marked for deletion: the children of `/admin/delete_topics`. */

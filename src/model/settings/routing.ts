@@ -1,4 +1,4 @@
-/** What an entry of `group.limits` adds to the labels of an alert, so that it reaches the group's owners. */
+/** What an entry of `group.limits` or `topic.limits` adds to the labels of an alert, so that it reaches the owners. */
 import { createHash } from 'node:crypto'
 import type { GroupLimit } from './group-limits.ts'
 
@@ -8,14 +8,13 @@ type Labels = Readonly<Record<string, string>>
  * The routing labels of an entry. The severity `warning` is left out, because an entry that only states the default
  * must not cause a second alert.
  */
-export function routingOf({ labels, severity }: GroupLimit): Labels {
+export function routingOf({ labels, severity }: Pick<GroupLimit, 'labels' | 'severity'>): Labels {
   return severity === 'critical' ? { ...labels, severity } : labels
 }
 
 /** The part of an alert's subject that came from `routingOf`. */
-export function routingIn({ consumergroup, ...rest }: Labels): Labels {
-  if (consumergroup === undefined) return {}
-  return Object.fromEntries(Object.entries(rest).filter(([name]) => name !== 'topic'))
+export function routingIn({ consumergroup, topic, ...rest }: Labels): Labels {
+  return consumergroup === undefined && topic === undefined ? {} : rest
 }
 
 export function isSameRouting(a: Labels, b: Labels): boolean {

@@ -6,7 +6,7 @@
 import * as z from 'zod'
 import { labelsKey, type Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import type { InheritedAlert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
-import { alertNames, alertRules, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
+import { alertNames, alertRules, isRouted } from '../../engine/tracking/faults/alerts.ts'
 import { clusterLabels } from '../../model/settings/alerts.ts'
 import type { Instant } from '../../model/time/instant.ts'
 import { fromTemplateSafe } from './chat-safe.ts'
@@ -153,7 +153,7 @@ export class ActiveAlerts {
     const { by = [] } = alertRules[name]
     const subjectLabels = {
       ...Object.fromEntries(by.map((label) => [label, labels[label] ?? ''])),
-      ...(isAboutGroup(name) && this.#ownLabels(labels)),
+      ...(isRouted(name) && this.#ownLabels(labels)),
     }
     const hasOurLabels = labelsKey(labelsOf({ name, labels: subjectLabels }, this.#common)) === labelsKey(labels)
     return hasOurLabels
@@ -161,7 +161,7 @@ export class ActiveAlerts {
       : undefined
   }
 
-  /** The alert's labels that may have come from a consumer group and its entry of `group.limits`. */
+  /** The alert's labels that may have come from its group or topic, and from their entry of the limits. */
   #ownLabels(labels: Labels): Labels {
     const others = ['alertname', 'component', ...clusterLabels, ...Object.keys(this.#common)]
     return Object.fromEntries(

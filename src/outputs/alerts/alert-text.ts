@@ -8,6 +8,7 @@ import type { State } from '../../engine/store.ts'
 import type { TypedFinding, Wording } from '../../answers/status/finding.ts'
 import { headlineOf } from '../../answers/status/findings.ts'
 import { findingsOfFaults, leadingKinds, trailingKinds } from '../../answers/status/notice-text.ts'
+import { silentTopicAdvice } from '../../answers/status/silent-topics.ts'
 import { findingOf } from '../../answers/status/problem-text.ts'
 import { topicsWithLostCopies } from '../../engine/questions/data-loss/lost-copies.ts'
 import { alertRules, type AlertName, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
@@ -197,6 +198,24 @@ const rows: Readonly<Record<AlertName, Row>> = {
     title: () => 'hanging transaction',
     standsAlone: true,
     otherwise: 'An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.',
+  },
+  KafkaCompactionStopped: {
+    when: 'the log cleaner has given up a partition or died, or a growing replica has been far larger than its peers for an hour',
+    title: () => 'stopped compaction',
+    standsAlone: true,
+    otherwise: "Search the brokers' logs for errors of kafka-log-cleaner-thread.",
+  },
+  KafkaProducerIdFlood: {
+    when: 'clients have taken over 20 producer ids a second for 9 minutes',
+    title: () => 'flood of producer ids',
+    standsAlone: true,
+    otherwise: 'Find the application that creates a producer for each record or request.',
+  },
+  KafkaTopicSilent: {
+    when: 'a topic has received no record for longer than its max-silence in topic.limits',
+    title: (topic) => `no new records in ${topic}`,
+    standsAlone: true,
+    otherwise: silentTopicAdvice,
   },
   KafkaConsumerGroupBehind: {
     when: "a group's lag is over --group.max-lag (2 hours), or over its limit in group.limits",

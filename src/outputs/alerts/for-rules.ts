@@ -11,7 +11,7 @@ import {
 import { HeldAlerts, type ReportedAlert } from '../../engine/tracking/alert-lifecycle/held.ts'
 import { alertSection } from '../state-file/alerts-section.ts'
 import type { State } from '../../engine/store.ts'
-import { isAboutGroup, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
+import { isAboutGroup, isRouted, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { areProbesCurrent } from '../../engine/situation.ts'
 import { alertTextOf, isFixedByNextSteps } from './alert-text.ts'
 import { affectedOf, briefOf, type AlertBrief } from './brief.ts'
@@ -91,13 +91,13 @@ export function withoutFigures(text: string): string {
 
 export class AlertsForRules {
   /**
-   * The state file's section with the firing alerts of consumer groups. Prometheus keeps an alert firing until its
-   * subject is reported as inactive. Healthy groups have no such series, so a new process must know which groups were
-   * alerting.
+   * The state file's section with the firing alerts of consumer groups and silent topics. Prometheus keeps an alert
+   * firing until its subject is reported as inactive. Healthy groups and topics have no such series, so a new process
+   * must know which of them were alerting.
    */
   readonly section = alertSection(
     'ruleAlerts',
-    () => [...this.#restored, ...this.#decisions.alerts.any.filter(({ name }) => isAboutGroup(name))],
+    () => [...this.#restored, ...this.#decisions.alerts.any.filter(({ name }) => isRouted(name))],
     (restored) => {
       this.#restored = restored
       this.#setAlerts(this.#decisions.alerts.any.filter(({ isInherited }) => isInherited !== true))

@@ -91,11 +91,11 @@ export function isCritical({ labels }: OutgoingAlert): boolean {
 }
 
 /**
- * Whether the alert is critical and not about a consumer group. `group.limits` can make a group's alert critical too,
- * but such an alert must not hide an outage.
+ * Whether the alert is critical by its own rule. An entry of `group.limits` or `topic.limits` can make an alert critical
+ * too, but such an alert must not hide an outage.
  */
 export function isCriticalForCluster(alert: OutgoingAlert): boolean {
-  return isCritical(alert) && !isOfGroup(alert)
+  return isCritical(alert) && alert.rule.isRouted !== true
 }
 
 function linesOf(content: Content, room: Room, todo: string): readonly string[] {
@@ -301,7 +301,7 @@ function titlesOf(alerts: readonly OutgoingAlert[], room: Room): string {
 /** The cluster's critical alerts, then those of groups, then the warnings. An urgent alert leads its kind. */
 function worstFirst(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
   const rank = (alert: OutgoingAlert): number =>
-    4 * Number(isCritical(alert)) + 2 * Number(!isOfGroup(alert)) + Number(alert.rule.isUrgent === true)
+    4 * Number(isCritical(alert)) + 2 * Number(alert.rule.isRouted !== true) + Number(alert.rule.isUrgent === true)
   return alerts.toSorted((a, b) => rank(b) - rank(a))
 }
 

@@ -63,7 +63,7 @@ export interface OutgoingAlert {
   readonly name: string
   /** The time at which `holds` last changed (monotonic ms). */
   readonly since: number
-  readonly rule: Pick<AlertRule, 'forMs' | 'isUrgent' | 'isAboutDataLoss'>
+  readonly rule: Pick<AlertRule, 'forMs' | 'isUrgent' | 'isAboutDataLoss' | 'isRouted'>
   readonly isPlanned: boolean
   readonly isInherited: boolean
   /** Identifies the labels that `group.limits` gives the alert. */

@@ -142,7 +142,11 @@ export class AlertSender {
     )
     this.#waits = alerts.waits
     this.#minSeverity = alerts.severity
-    this.#routings = [{}, ...config.groups.limits.entries.flatMap((entry) => [routingOf(entry), entry.labels])]
+    this.#routings = [
+      {},
+      ...config.groups.limits.entries.flatMap((entry) => [routingOf(entry), entry.labels]),
+      ...config.topicLimits.map(routingOf),
+    ]
     this.#updateLabels()
   }
 

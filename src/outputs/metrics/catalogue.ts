@@ -24,6 +24,8 @@ import { failoverFamilies } from './failovers.ts'
 import { sessionFamilies } from './sessions.ts'
 import { summaryFamilies } from './summaries.ts'
 import { timestampFamilies } from './timestamps.ts'
+import { topicActivityFamilies } from './topic-activity.ts'
+import { growthFamilies } from './growth.ts'
 import { topicFamilies } from './topology.ts'
 import { TopicLabels } from './labels.ts'
 import { conditionFamilies } from './conditions.ts'
@@ -84,6 +86,8 @@ export function catalogue({
     ...diskFamilies,
     topicSizeFamily(labels),
     ...timestampFamilies,
+    ...topicActivityFamilies(labels, wantsTopic),
+    ...growthFamilies,
     ...certificateFamilies,
     ...zookeeperFamilies,
     ...logFamilies,

@@ -23,7 +23,7 @@ export function heldAlertFamilies(exporterState: () => ExporterState = () => ({}
   return [
     gauge(
       'kafka_ha_alert_firing',
-      `1 from when an alert fires until it is known to be over, then 0 for ${lookbackMinutes} minutes. It has the labels and the severity that group.limits gives the alert. ${aggregation.max}`,
+      `1 from when an alert fires until it is known to be over, then 0 for ${lookbackMinutes} minutes. It has the labels and the severity that group.limits or topic.limits gives the alert. ${aggregation.max}`,
       labelNames,
       (state) => (reported(state) ?? []).map((alert) => series(labelsOf(alert), Number(alert.isFiring))),
     ),

@@ -4,7 +4,13 @@
  */
 import { fixedCautionOf } from '../../answers/advice/alert-cautions.ts'
 import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
-import { alertingKinds, alertRules, isAboutGroup, type AlertName } from '../../engine/tracking/faults/alerts.ts'
+import {
+  alertingKinds,
+  alertRules,
+  isAboutGroup,
+  isRouted,
+  type AlertName,
+} from '../../engine/tracking/faults/alerts.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { adviceWithoutSteps, conditionOf } from '../alerts/alert-text.ts'
 import { descriptionOf, lookups } from './lookups.ts'
@@ -33,8 +39,8 @@ function withEntryLabels(expr: string): string {
 function firing(name: AlertName): string {
   const ofAlert = `{alertname="${name}"}`
   const series = `\n  kafka_ha_alert_firing_text_id${ofAlert} or last_over_time(kafka_ha_alert_firing${ofAlert}[${lookbackMinutes}m])\n`
-  // Aggregate with `without` and not with `by`, because the names of the labels from group.limits are not known here.
-  return isAboutGroup(name)
+  // Aggregate with `without` and not with `by`, because the names of the labels from the limits are not known here.
+  return isRouted(name)
     ? `max without (alertname, routing_id, ${replica}) (${withDefaultLabels(withEntryLabels(series))}) > 0`
     : `max by (${identityOf(name)}) (${series}) > 0`
 }

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { isFiring, type Alert, type InheritedAlert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import type { HeldAlerts } from '../../engine/tracking/alert-lifecycle/held.ts'
-import { alertNames, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
+import { alertNames, isRouted } from '../../engine/tracking/faults/alerts.ts'
 import type { Section } from './file.ts'
 
 const maxSavedAlerts = 2_000
@@ -50,9 +50,9 @@ const heldAlert = savedAlert.omit({ startsAt: true }).extend({ agreement: z.enum
 export function heldAlertSection(held: HeldAlerts): Section {
   return {
     write() {
-      // The alerts about groups come last, because thousands of them must not displace an alert about the cluster.
+      // The alerts about groups and topics come last, because thousands of them must not displace an alert about the cluster.
       const heldAlerts = held.open
-        .toSorted((a, b) => Number(isAboutGroup(a.name)) - Number(isAboutGroup(b.name)))
+        .toSorted((a, b) => Number(isRouted(a.name)) - Number(isRouted(b.name)))
         .slice(0, maxSavedAlerts)
       return { parts: { heldAlerts }, changes: [JSON.stringify(heldAlerts)] }
     },

@@ -28,6 +28,8 @@ const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
   ['heldAlerts', 'nothing'],
   ['groups', 'nothing'],
   ['migration', 'nothing'],
+  ['compaction', 'nothing'],
+  ['topicActivity', 'nothing'],
   ['failovers', 'records'],
   ['truncations', 'fields'],
   ['uncleanElections', 'fields'],

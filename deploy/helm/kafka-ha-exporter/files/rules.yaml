@@ -75,6 +75,9 @@ alerts:
   - KafkaTransactionHanging
   - KafkaDiskFullSoon
   - KafkaCertificateExpiresSoon
+  - KafkaCompactionStopped
+  - KafkaProducerIdFlood
+  - KafkaTopicSilent
   - KafkaHaCannotConnect
   - KafkaHaCanaryNotWorking
   - KafkaHaRemoteLogsNotRead
@@ -900,6 +903,81 @@ groups:
             max by (@cluster@) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaCertificateExpiresSoon"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCertificateExpiresSoon"}[5m])
             ) > 0
+        - alert: KafkaCompactionStopped
+          expr: |-
+            max by (@cluster@) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaCompactionStopped"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCompactionStopped"}[5m])
+            ) > 0
+            unless on (@cluster@) max by (@cluster@) (kafka_ha_alert_state{@selector,@alertname="KafkaCompactionStopped"} or last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaCompactionStopped"}[2m]) > 0) == 0
+            unless on (@cluster@) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaCompactionStopped"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCompactionStopped"}[2m]) == 1)
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A replica of a compacted topic is no longer compacted, and keeps growing.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A replica of a compacted topic is no longer compacted, and keeps growing. This may be out of date: no exporter has details now. Search the brokers'' logs for errors of kafka-log-cleaner-thread.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          plainExpr: |-
+            max by (@cluster@) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaCompactionStopped"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCompactionStopped"}[5m])
+            ) > 0
+        - alert: KafkaProducerIdFlood
+          expr: |-
+            max by (@cluster@) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaProducerIdFlood"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaProducerIdFlood"}[5m])
+            ) > 0
+            unless on (@cluster@) max by (@cluster@) (kafka_ha_alert_state{@selector,@alertname="KafkaProducerIdFlood"} or last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaProducerIdFlood"}[2m]) > 0) == 0
+            unless on (@cluster@) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaProducerIdFlood"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaProducerIdFlood"}[2m]) == 1)
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: Clients keep creating producers, whose ids fill the brokers' heap.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Clients keep creating producers, whose ids fill the brokers'' heap. This may be out of date: no exporter has details now. Find the application that creates a producer for each record or request.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          plainExpr: |-
+            max by (@cluster@) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaProducerIdFlood"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaProducerIdFlood"}[5m])
+            ) > 0
+    - name: kafka-ha-kafka-2
+      interval: '@interval@'
+      rules:
+        - alert: KafkaTopicSilent
+          expr: |-
+            max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaTopicSilent"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaTopicSilent"}[5m])
+            , "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
+            unless on (@cluster@, topic) max by (@cluster@, topic) (kafka_ha_alert_state{@selector,@alertname="KafkaTopicSilent"} or last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaTopicSilent"}[2m]) > 0) == 0
+            unless on (@cluster@, topic) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaTopicSilent"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaTopicSilent"}[2m]) == 1)
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A topic has received no record for longer than its limit.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A topic has received no record for longer than its limit. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check that the producers run, and look for errors in their logs.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          plainExpr: |-
+            max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaTopicSilent"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaTopicSilent"}[5m])
+            , "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
         - alert: KafkaHaCannotConnect
           expr: |-
             max by (@cluster@, broker) (
@@ -948,9 +1026,6 @@ groups:
             max by (@cluster@, problem) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaHaCanaryNotWorking"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaCanaryNotWorking"}[5m])
             ) > 0
-    - name: kafka-ha-kafka-2
-      interval: '@interval@'
-      rules:
         - alert: KafkaHaRemoteLogsNotRead
           expr: |-
             max by (@cluster@, address) (

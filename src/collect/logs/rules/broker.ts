@@ -195,6 +195,16 @@ const background: RuleTable = {
   kafka_cleaner_died: disk.major('A log cleaner thread died. If it was the only one, compaction has stopped.', [
     '[kafka-log-cleaner-thread-…] Error due to\n…',
   ]),
+  kafka_cleaner_stopping: replication.info('The log cleaner is stopping, for a shutdown or a change of its configs.', [
+    'Shutting down the log cleaner.',
+  ]),
+  kafka_cleaner_starting: replication.info('The log cleaner is starting.', ['Starting the log cleaner']),
+  kafka_producer_id_block: controller.info('A broker took the next 1,000 producer ids from ZooKeeper.', [
+    'Acquired new producerId block …<:blockStartProducerId:|producerIdStart=|firstProducerId=><count>',
+  ]),
+  kafka_many_producer_ids: replication.info("A partition's producer snapshot has 10,000 producer ids or more.", [
+    'Wrote producer snapshot at offset <:\\d{1,19}> with <count:\\d{5,10}> producer ids',
+  ]),
   kafka_replica_move_failed: disk.major("The broker gave up a replica's move to another log directory.", [
     '[ReplicaAlterLogDirsThread…] Partition <partition> marked as failed',
   ]),

@@ -53,6 +53,9 @@ const controllers: RuleTable = {
       more: ({ fields }) => ({ name: `${fields.name ?? ''}-${fields.count ?? ''}`, count: 1 }),
     },
   ]),
+  kraft_producer_id_block: controller.info('A broker took the next 1,000 producer ids (Kafka 3.6 and newer).', [
+    'Replaying ProducerIdsRecord ProducerIdsRecord(brokerId=<peer>, …nextProducerId=<count>',
+  ]),
   kraft_controlled_shutdown_granted: failover.info("The controller began a broker's controlled shutdown.", [
     'Unfenced broker <peer> has requested and been granted <:a|an> <state:controlled|immediate> shutdown',
     'Fenced broker <peer> has requested and been granted an <state:immediate> shutdown',

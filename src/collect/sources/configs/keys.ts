@@ -18,6 +18,7 @@ export const topicKeys = [
   'remote.copy.lag.ms',
   'remote.copy.lag.bytes',
   'segment.bytes',
+  'min.cleanable.dirty.ratio',
   'confluent.tier.enable',
   'confluent.placement.constraints',
   'diskless.enable',

@@ -7,17 +7,27 @@ type Values = ReadonlyMap<string, string>
 /** The topic's compaction, diskless, tiering and placement settings. An ordinary topic gets none of these fields. */
 export function storageOf(
   values: Values,
-): Pick<TopicConfig, 'isCompacted' | 'isCompactOnly' | 'isDiskless' | 'tiering' | 'placement'> {
+): Pick<
+  TopicConfig,
+  'isCompacted' | 'isCompactOnly' | 'isPolicyUnknown' | 'cleaner' | 'isDiskless' | 'tiering' | 'placement'
+> {
   const tiering = tieringOf(values)
   const placement = parsePlacement(values.get('confluent.placement.constraints'))
   const isDiskless = values.get('diskless.enable') === 'true' || values.get('inkless.enable') === 'true'
   return {
-    ...(values.get('cleanup.policy')?.includes('compact') === true && { isCompacted: true }),
+    ...(values.get('cleanup.policy')?.includes('compact') === true && { isCompacted: true, ...cleanerOf(values) }),
     ...(values.get('cleanup.policy')?.includes('delete') === false && { isCompactOnly: true }),
+    ...(!values.has('cleanup.policy') && { isPolicyUnknown: true }),
     ...(isDiskless && { isDiskless }),
     ...(tiering && { tiering }),
     ...(placement && { placement }),
   }
+}
+
+function cleanerOf(values: Values): Pick<TopicConfig, 'cleaner'> {
+  const segmentBytes = Number(values.get('segment.bytes'))
+  const dirtyRatio = Number.parseFloat(values.get('min.cleanable.dirty.ratio') ?? '')
+  return segmentBytes > 0 && dirtyRatio >= 0 && dirtyRatio <= 1 ? { cleaner: { segmentBytes, dirtyRatio } } : {}
 }
 
 function tieringOf(values: Values): Tiering | undefined {

@@ -31,6 +31,7 @@ import {
   readControllerEpoch,
   readMembership,
   readMigration,
+  readProducerIdCounter,
   readRegistrations,
   readWatched,
   WatchedNode,
@@ -138,6 +139,7 @@ export class ZnodesSource implements Source<Znodes> {
       controller: isChrootRight ? this.#nodes.controller.value : undefined,
       controllerEpoch: isChrootRight ? this.#nodes.controllerEpoch.value : undefined,
       migration: isChrootRight ? this.#nodes.migration.value : undefined,
+      producerIdCounter: isChrootRight ? this.#nodes.producerIds.value : undefined,
       topics: isChrootRight ? this.#nodes.topics.value : undefined,
       deletions: isChrootRight ? this.#nodes.deletions.value : undefined,
       isrs: this.#isrs.value,
@@ -235,6 +237,11 @@ function kafkaNodes(chroot: string, counters: Counters, clusterId: () => string)
     }),
     // Not urgent, because it changes twice a second during a migration.
     migration: new WatchedNode({ path: `${prefix}/migration`, isUrgent: false, read: readMigration }),
+    producerIds: new WatchedNode({
+      path: `${prefix}/latest_producer_id_block`,
+      isUrgent: false,
+      read: readProducerIdCounter,
+    }),
     // The ensemble's configuration is always outside Kafka's chroot.
     membership: new WatchedNode({ path: '/zookeeper/config', isUrgent: false, read: readMembership }),
     /** Read only if the configured chroot is wrong. */

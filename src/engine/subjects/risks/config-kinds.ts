@@ -7,7 +7,7 @@ import type { QuorumKind } from '../quorum/quorum.ts'
 
 /**
  * Worst first.
- * - `high`: one failure loses acknowledged records, or stops clients.
+ * - `high`: one failure loses acknowledged records or stops clients, or retention deletes what clients need.
  * - `medium`: that takes several failures, or the failure of a rack.
  * - `low`: only future topics are affected, or only the load.
  */
@@ -24,6 +24,8 @@ export interface Setups {
     /** The highest value that a broker of the topic applies. */
     readonly minIsr: number | undefined
     readonly allowsUncleanElection: boolean
+    /** The topic holds the state of Kafka or of a well-known tool, and its cleanup.policy does not keep that. */
+    readonly lacksCompaction: boolean
     /** The cluster spans several racks, but the replicas of some partition do not. */
     readonly hasPartitionInOneRack: boolean
   }
@@ -99,6 +101,11 @@ export const configRiskKinds = {
     severity: 'high',
     on: hasIsr,
     inSetup: ({ replicas, minIsr = 0 }) => replicas > 1 && minIsr >= replicas,
+  },
+  'topic not_compacted': {
+    severity: 'high',
+    on: anywhere,
+    inSetup: ({ lacksCompaction }) => lacksCompaction,
   },
   'broker controlled_shutdown_disabled': {
     severity: 'medium',

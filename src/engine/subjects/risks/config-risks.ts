@@ -1,5 +1,6 @@
 /** Describes the setup of the cluster, of each broker and of each topic, and applies the rows of config-kinds.ts to them. */
 import { defaultMinIsr, highestMinIsr, minReplicationFactor, type Configs } from '../../../model/facts/configs.ts'
+import { isUncompactedOrExpiring, mustBeCompacted } from '../../../model/facts/compacted-topics.ts'
 import { listOf } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Partitions, Topic } from '../../../model/facts/topology.ts'
@@ -52,6 +53,9 @@ export const judgeConfigRisks = memoize(
           replicas: minReplicationFactor(partitions, topic),
           minIsr: highestMinIsr(configs, topic.name, brokers),
           allowsUncleanElection: configs?.topics.get(topic.name)?.uncleanElection === true,
+          lacksCompaction:
+            mustBeCompacted(topic.name, service.hasServerProperties) &&
+            isUncompactedOrExpiring(configs?.topics.get(topic.name)),
           hasPartitionInOneRack:
             cluster.racks > 1 && !service.placements.has(topic.name) && hasPartitionInOneRack(partitions, topic, racks),
         })

@@ -39,6 +39,8 @@ export interface AlertSubject {
  */
 export const isAboutGroup = (name: AlertName): boolean => alertRules[name].by?.includes('consumergroup') === true
 
+export const isRouted = (name: AlertName): boolean => alertRules[name].isRouted === true
+
 export function severityOf({ name, labels }: AlertSubject): AlertRule['severity'] {
   return labels['severity'] === 'critical' ? 'critical' : alertRules[name].severity
 }

@@ -111,6 +111,8 @@ export interface Firing<Name extends string = string> {
   readonly summary: string
   /** The labels that distinguish alerts of this name. */
   readonly by?: readonly string[]
+  /** Set if an entry of `group.limits` or `topic.limits` can add labels and a severity to the alert's subject. */
+  readonly isRouted?: true
   /** The limit on alerts of this name with the same routing, if clients decide how many subjects there are. */
   readonly maxCount?: number
   /**

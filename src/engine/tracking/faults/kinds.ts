@@ -12,6 +12,7 @@ import { isUnstable } from '../../questions/quorum/instability.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
 import { unreachableLeaders } from '../../questions/what-if/pending-failover.ts'
 import * as certificates from './certificates.ts'
+import * as compaction from './compaction.ts'
 import * as connections from './connections.ts'
 import * as consumers from './consumers.ts'
 import * as breaches from './group-breaches.ts'
@@ -24,11 +25,13 @@ import type { Watched } from '../../situation.ts'
 import type { ConditionName } from '../../records/faults.ts'
 import * as metadata from './metadata.ts'
 import * as outages from './outages.ts'
+import * as producerIds from './producer-ids.ts'
 import * as readings from './readings.ts'
 import * as redundancy from './redundancy.ts'
 import * as replicas from './replicas.ts'
 import { areLogsRead, logsUnread } from './unread-logs.ts'
 import * as setup from './setup.ts'
+import * as silentTopics from './silent-topics.ts'
 import * as unknowns from './unknowns.ts'
 import * as unstable from './unstable.ts'
 import * as migration from './migration.ts'
@@ -66,7 +69,13 @@ const ofRegisteredBroker = {
 /** The resolve condition for a broker's fault that only the probes show. */
 const ofProbedBroker = { ...ofBroker, ifUnknown: 'keeps_firing' } as const
 const ofLogDir = { by: ['broker', 'log_dir'], ifUnknown: checkedBy('disks') } as const
-const ofGroup = { agreement: 'any', by: ['consumergroup'], maxCount: 100, ifUnknown: checkedBy('groups') } as const
+const ofGroup = {
+  agreement: 'any',
+  by: ['consumergroup'],
+  isRouted: true,
+  maxCount: 100,
+  ifUnknown: checkedBy('groups'),
+} as const
 const ofQuorum = {
   component: 'quorum',
   by: ['kind'],
@@ -831,6 +840,60 @@ export const faultKinds = {
       forMs: 60_000,
       inhibitedBy: ['KafkaCertificateExpired'],
     }),
+  },
+  compaction_stopped: {
+    detect: compaction.compactionStopped,
+    forecasts: { resource: 'compaction', coverage: compaction.compactionCoverage },
+    severity: 'warning',
+    shows: 'text',
+    forStop: { harmless: 'the replica is complete and in sync, and a restart may be the repair' },
+    withoutBrokers: true,
+    alert: warning(
+      'KafkaCompactionStopped',
+      'A replica of a compacted topic is no longer compacted, and keeps growing.',
+      {
+        agreement: 'any',
+        forMs: 60_000,
+        isOver: compaction.isCompactionWorking,
+        ifUnknown: { isObservable: ({ view }) => view.disks?.value.sizes !== undefined },
+      },
+    ),
+  },
+  producer_id_flood: {
+    detect: producerIds.producerIdFlood,
+    forecasts: { resource: 'producer_ids', coverage: producerIds.producerIdCoverage },
+    severity: 'warning',
+    shows: 'text',
+    forStop: { harmless: 'every replica already holds the same producer ids' },
+    withoutBrokers: true,
+    alert: warning('KafkaProducerIdFlood', "Clients keep creating producers, whose ids fill the brokers' heap.", {
+      agreement: 'any',
+      forMs: 30_000,
+      isOver: producerIds.isFloodOver,
+      ifUnknown: { isObservable: ({ sources }) => sources.has('logs') || sources.has('znodes') },
+    }),
+  },
+  topic_silent: {
+    detect: silentTopics.topicSilent,
+    severity: 'warning',
+    shows: 'text',
+    forStop: { harmless: 'a topic without writes does not affect a failover' },
+    alert: warning('KafkaTopicSilent', 'A topic has received no record for longer than its limit.', {
+      agreement: 'any',
+      by: ['topic'],
+      isRouted: true,
+      maxCount: 100,
+      forMs: 30_000,
+      isOver: silentTopics.isSilenceOver,
+      ifUnknown: checkedBy('offsets'),
+      inhibitedBy: ['KafkaAcksAllWritesStalled', 'KafkaPartitionsUnderMinIsr'],
+    }),
+  },
+  topic_limit_unmatched: {
+    ...note,
+    detect: silentTopics.topicLimitUnmatched,
+    runbook: 'KafkaTopicSilent',
+    forStop: { harmless: "it is about the exporter's configuration" },
   },
   group_behind: {
     detect: breaches.groupBehind,

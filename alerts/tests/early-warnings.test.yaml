@@ -1,0 +1,46 @@
+# The warnings about faults that build up while the cluster serves.
+rule_files: [../kafka-ha.rules.yaml]
+evaluation_interval: 30s
+group_eval_order:
+  - kafka-ha-outage
+  - kafka-ha-kafka
+  - kafka-ha-kafka-2
+  - kafka-ha-consumers
+  - kafka-ha-exporter
+
+tests:
+  - name: 'one exporter with logs is enough for stopped compaction and a flood of producer ids'
+    interval: 30s
+    input_series:
+      - series: kafka_ha_alert_firing{job="k",instance="logs",alertname="KafkaCompactionStopped"}
+        values: 1 1 0
+      - series: kafka_ha_alert_state{job="k",instance="logs",alertname="KafkaCompactionStopped",agreement="any"}
+        values: 2 2 0
+      - series: kafka_ha_alert_state{job="k",instance="other",alertname="KafkaCompactionStopped",agreement="any"}
+        values: 0 0 0
+      - series: kafka_ha_alert_firing{job="k",instance="logs",alertname="KafkaProducerIdFlood"}
+        values: 1 1 0
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30s
+        exp_samples:
+          - { labels: '{alertname="KafkaCompactionStopped",severity="warning"}', value: 1 }
+          - { labels: '{alertname="KafkaProducerIdFlood",severity="warning"}', value: 1 }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1m, exp_samples: [] }
+
+  - name: 'KafkaTopicSilent fires once for two exporters, with the labels and the severity from topic.limits'
+    interval: 30s
+    input_series:
+      - series: kafka_ha_alert_firing{job="k",instance="a",alertname="KafkaTopicSilent",topic="orders",team="shop",severity="critical",routing_id="1"}
+        values: 1 1 0
+      - series: kafka_ha_alert_firing{job="k",instance="b",alertname="KafkaTopicSilent",topic="orders",team="shop",severity="critical",routing_id="1"}
+        values: 1 1 0
+      - series: kafka_ha_alert_firing{job="k",instance="a",alertname="KafkaTopicSilent",topic="audit"}
+        values: 1 1 0
+    promql_expr_test:
+      - expr: count without (job, component, alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 30s
+        exp_samples:
+          - { labels: '{alertname="KafkaTopicSilent",topic="orders",team="shop",severity="critical"}', value: 1 }
+          - { labels: '{alertname="KafkaTopicSilent",topic="audit",severity="warning"}', value: 1 }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1m, exp_samples: [] }

@@ -1,0 +1,42 @@
+/** Reports a flood of producer ids as a fault. The brokers' heap fills, but the exporter cannot see how soon. */
+import type { Situation } from '../../situation.ts'
+import { coversWindow, rateOf, type CrowdedPartition } from '../../subjects/producer-ids.ts'
+import type { Detection } from './fault.ts'
+
+export interface ProducerIdFlood {
+  /** undefined while it is not measured. */
+  readonly perSecond: number | undefined
+  readonly crowded: readonly CrowdedPartition[]
+}
+
+/**
+ * The producer ids a second. undefined until the counter has been seen, because a log without such a line may just be
+ * the wrong log.
+ */
+export function producerIdRate({ history: { producerIds } }: Situation): number | undefined {
+  return producerIds.counter === undefined ? undefined : rateOf(producerIds.samples)
+}
+
+export function producerIdFlood(situation: Situation): readonly Detection<ProducerIdFlood>[] {
+  const { isFlood, crowded, samples } = situation.history.producerIds
+  if (isFlood !== true) return []
+  const perSecond = coversWindow(samples) ? rateOf(samples) : undefined
+  const holds = perSecond === undefined ? undefined : true
+  return [{ holds, isShown: true, forecast: { perSecond }, detail: { perSecond, crowded } }]
+}
+
+export const isFloodOver = ({ history }: Situation): boolean => history.producerIds.isFlood === false
+
+/**
+ * - `unwatched`: neither ZooKeeper nor a log is read.
+ * - `no_line`: the followed logs have shown no block of ids.
+ * - `measuring`: the time that was watched is too short for a verdict.
+ */
+export type ProducerIdCoverage = 'checked' | 'unwatched' | 'no_line' | 'measuring'
+
+export function producerIdCoverage(situation: Situation): ProducerIdCoverage {
+  const { watchedSince, counter, samples } = situation.history.producerIds
+  if (watchedSince === undefined) return 'unwatched'
+  if (counter === undefined) return 'no_line'
+  return coversWindow(samples) ? 'checked' : 'measuring'
+}
