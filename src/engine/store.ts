@@ -41,15 +41,21 @@ import {
 import { sourceOfKind } from './tracking/failovers/server-loss.ts'
 import { shiftLedger, shiftSituation } from './time-shift.ts'
 import { ClockSteps } from './clock-steps.ts'
-import { stableAfterMs } from './tracking/failovers/failure-runs.ts'
+import { withFailures } from './tracking/episodes/failures.ts'
+import { repeatWithinMs } from './subjects/episodes/recurrence.ts'
+import {
+  failuresByBroker,
+  noEpisodes,
+  type EpisodeRecord,
+  type EpisodeRecords,
+} from './subjects/episodes/server-episodes.ts'
 import type { ConditionState } from './records/faults.ts'
 import { applyNewFact } from './update/apply-fact.ts'
 import { nextLifecycles } from './tracking/server-lifecycle/lifecycles.ts'
 import { nextRepeatedErrors } from './tracking/repeated-errors.ts'
 import type { Situation } from './situation.ts'
 import { nextEpisodeRecords } from './tracking/episodes/episodes.ts'
-import { haveAllRecovered, pagesAmong } from './tracking/alert-lifecycle/recovery.ts'
-import type { AlertSubject } from './tracking/faults/alerts.ts'
+import { haveAllRecovered, pagesAmong, type Firing } from './tracking/alert-lifecycle/recovery.ts'
 
 export interface State extends WithClockSteps {
   readonly at: Instant
@@ -165,7 +171,7 @@ export class Store {
   #restoredConditions: readonly ConditionState[] = []
   #startupEndsAt = -Infinity
   /** The critical alerts that are firing. */
-  #pages: readonly AlertSubject[] = []
+  #pages: readonly Firing[] = []
   /** Judgements may be postponed before this time (`mono` ms), unless a fact goes stale. */
   #steadyUntil = -Infinity
   /** Each source's newest repeat that has not been judged yet, in the order of arrival. */
@@ -231,7 +237,7 @@ export class Store {
   }
 
   /** Restores the failovers of an earlier process. Their counters start at zero in each process. */
-  restoreFailovers({ records, seen, runs }: Pick<FailoverHistory, 'records' | 'seen' | 'runs'>): void {
+  restoreFailovers({ records, seen }: Pick<FailoverHistory, 'records' | 'seen'>): void {
     this.#now()
     // Remove a server from an ongoing failover if its source is now disabled, because its return would never be
     // reported.
@@ -239,8 +245,21 @@ export class Store {
       const watched = record.members.filter(({ kind }) => this.#counters.has(sourceOfKind[kind]))
       return record.until === undefined ? { ...record, members: watched } : record
     })
-    const failovers = { ...noFailovers, records: known.filter(({ members }) => members.length > 0), seen, runs }
+    const failovers = { ...noFailovers, records: known.filter(({ members }) => members.length > 0), seen }
     this.#restore({ failovers })
+  }
+
+  /** Replaces one list in all records of episodes by that of an earlier process. `restored` is by `lifecycleKey`. */
+  restoreEpisodes<List extends 'episodes' | 'failures'>(
+    list: List,
+    restored: ReadonlyMap<string, EpisodeRecord[List]>,
+  ): void {
+    const known = this.#state.history.episodes
+    const records = [...new Set([...known.keys(), ...restored.keys()])].map(
+      (key) =>
+        [key, { ...(known.get(key) ?? noEpisodes), instability: undefined, [list]: restored.get(key) ?? [] }] as const,
+    )
+    this.restoreHistory({ episodes: new Map(records) })
   }
 
   /** Call after the failovers are restored from a file that was written at this time (Unix ms). */
@@ -293,7 +312,7 @@ export class Store {
   }
 
   /** Takes the alerts that the outputs have firing, because the status is not OK while a critical one outlasts its fault. */
-  setFiringAlerts(firing: readonly AlertSubject[]): void {
+  setFiringAlerts(firing: readonly Firing[]): void {
     const pages = pagesAmong(firing)
     if (isDeepStrictEqual(pages, this.#pages)) return
     this.catchUp()
@@ -473,10 +492,17 @@ export class Store {
     this.#restoredConditions = this.#restoredConditions.filter(
       (restored) => isStarting && !conditions.some((current) => current.holds && isSameCondition(current, restored)),
     )
-    const situation = withEpisodes({ ...facts, conditions, turns, podRestarts }, before.at)
+    const observed = { ...facts, conditions, turns, podRestarts }
+    const situation = withEpisodes(observed, nextEpisodeRecords(observed, before.at.mono))
     const ledger = nextLedger(before.ledger, before, situation)
     const failovers = nextFailovers(before.failovers, before, { ...situation, ledger })
-    const tracked = { ...before, ...situation, failovers, ledger, sources }
+    const tracked = {
+      ...before,
+      ...withEpisodes(situation, withFailures(situation, failovers.records)),
+      failovers,
+      ledger,
+      sources,
+    }
     const judged = { ...tracked, recoveredAlerts: haveAllRecovered(this.#pages, tracked) ? this.#pages : undefined }
     const repeatedErrors = nextRepeatedErrors(judged)
     this.#state = repeatedErrors === before.repeatedErrors ? judged : { ...judged, repeatedErrors }
@@ -512,18 +538,19 @@ function judgeWithLifecycles(before: State, view: View, known: History, at: Inst
   return { history, judgement: judge(view, history, at) }
 }
 
-function withEpisodes<Known extends Situation>(situation: Known, previousAt: Instant): Known {
+function withEpisodes<Known extends Situation>(situation: Known, episodes: EpisodeRecords): Known {
   const { history } = situation
-  const episodes = nextEpisodeRecords(situation, previousAt.mono)
   return episodes === history.episodes ? situation : { ...situation, history: { ...history, episodes } }
 }
 
 /** Until when (`mono` ms) the judgements after this state may be postponed. */
 function postponableUntil(state: State): number {
-  const { at, view, failovers, sources } = state
+  const { at, view, history, failovers, sources } = state
   const isFailing = (name: FactName): boolean => view[name] !== undefined && (sources.get(name)?.failures ?? 0) > 0
   if (failovers.records.some(({ until }) => until === undefined) || factNames.some(isFailing)) return -Infinity
-  const runEnds = failovers.runs.map(({ upSince = at.wall }) => at.mono + upSince + stableAfterMs - at.wall)
+  const runEnds = [...failuresByBroker(history.episodes).values()].map(
+    (failures) => (failures.at(-1)?.until ?? at.mono) + repeatWithinMs,
+  )
   // A longer gap between two judgements would be recorded as a pause of the exporter.
   return Math.min(steadyUntil(state), at.mono + maxJudgementGapMs, ...runEnds)
 }

@@ -33,6 +33,7 @@ import { machineZone } from '../model/time/time-zone.ts'
 import { sources, type Scraper } from '../model/sources.ts'
 import { heldAlertSection } from '../outputs/state-file/alerts-section.ts'
 import { availabilitySection } from '../outputs/state-file/availability-section.ts'
+import { episodeSection } from '../outputs/state-file/episodes-section.ts'
 import { failoverSection } from '../outputs/state-file/failovers-section.ts'
 import { groupSection } from '../outputs/state-file/groups-section.ts'
 import { outageSection } from '../outputs/state-file/snapshot.ts'
@@ -200,6 +201,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   const sections = [
     outageSection(store, clock),
     failoverSection(store),
+    episodeSection(store),
     incidentSection(incidents.recorder, store),
     availabilitySection(incidents.recorder.availability),
     dataLossSection(store, clock),
@@ -287,12 +289,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     contain('incidents', () => incidents.tick(alerts !== undefined))
     contain('alerts', () => (sending = alerts?.tick(store.state)))
     contain('alerts', () => forRules.tick(store.state))
-    contain('verdicts', () =>
-      store.setFiringAlerts([
-        ...forRules.held.reported.filter(({ isFiring }) => isFiring),
-        ...(alerts?.openAlerts ?? []),
-      ]),
-    )
+    contain('verdicts', () => store.setFiringAlerts([...forRules.held.firing, ...(alerts?.openAlerts ?? [])]))
     return Promise.allSettled([sending])
   }
   const logFollowedLogs = (): void => {

@@ -63,7 +63,7 @@ function unexplainedFrom(first: CandidateCause | undefined, { from, impact }: Re
 
 export function causesOf(record: RecordFacts): readonly IncidentCause[] {
   const { roots, unexplainedFrom: at } = diagnose(record)
-  const causes = grouped(roots)
+  const causes = withRepeatsJoined(grouped(roots))
     .map((group) => causeOf(group, record))
     .sort((a, b) => orderOf(a) - orderOf(b))
   if (at === undefined || causes.length === 0) return causes
@@ -104,6 +104,19 @@ function grouped(roots: readonly CandidateCause[]): readonly CandidateGroup[] {
   return groups
 }
 
+/** Joins consecutive groups in which the same servers failed alike, as when the link of their host flaps. */
+function withRepeatsJoined(groups: readonly CandidateGroup[]): readonly CandidateGroup[] {
+  const keyOf = (group: CandidateGroup): string => {
+    const servers = distinct(group.flatMap((root) => root.servers)).map(({ kind, id }) => `${kind} ${id}`)
+    return [group[0].textFor([]), ...servers.sort()].join()
+  }
+  return groups.reduce<readonly CandidateGroup[]>((joined, group) => {
+    const last = joined.at(-1)
+    const isRepeat = last !== undefined && group[0].serverFailure !== undefined && keyOf(last) === keyOf(group)
+    return isRepeat ? joined.with(-1, [...last, ...group]) : [...joined, group]
+  }, [])
+}
+
 /**
  * The failed host to report in place of this server. undefined if that would hide more specific knowledge, such as a
  * failed start, or that only the exporter saw the failure.
@@ -117,7 +130,7 @@ function failedHostOf({ kind, serverFailure }: CandidateCause): string | undefin
 function causeOf(group: CandidateGroup, record: RecordFacts): IncidentCause {
   const [{ kind, from, earliest, textFor, serverFailure }] = group
   const servers = distinct(group.flatMap((root) => root.servers))
-  const times = serverFailure !== undefined && servers.length === 1 ? group.length : 1
+  const times = serverFailure === undefined ? 1 : Math.max(1, Math.floor(group.length / Math.max(1, servers.length)))
   const isStartUnseen = serverFailure?.isFoundLost ?? (!record.isStartSeen && from - record.from < briefMs)
   const hosts = group.flatMap((root) => failedHostOf(root) ?? [])
   return {

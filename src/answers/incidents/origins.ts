@@ -336,6 +336,7 @@ const asCause = {
   canary_records_lost: effect,
   unclean_election: effect,
   outage_unresolved: effect,
+  stalls_recurring: effect,
   recovered: effect,
 
   never_writable: noCause,

@@ -2,20 +2,22 @@
  * Finds the earlier records that an incident continues, although the cluster recovered in between.
  *
  * Example: broker 2 crashes at 0 minutes, and hangs at 3 and at 12 minutes. These are one incident, because each began
- * within 10 minutes (`stableAfterMs`) of the last recovery. A crash of broker 3 at 15 minutes is the next incident.
+ * within 10 minutes (`repeatWithinMs`) of the last recovery. A crash of broker 3 at 15 minutes is the next incident.
  */
 import { wallOf } from '../../model/time/instant.ts'
-import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
+import { repeatWithinMs } from '../../engine/subjects/episodes/recurrence.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
-import { unstableServers } from '../../engine/tracking/faults/unstable.ts'
+import { recurringStallsOf, unstableServers } from '../../engine/tracking/faults/unstable.ts'
 import { diagnose } from './causes.ts'
 import { isOfInstability } from './origins.ts'
 import { isPlanned, type IncidentRecord, type RecordFacts } from './record.ts'
 import type { ObservedSituation } from './sample.ts'
 
-/** When the first episode of a server that is unstable now began (Unix ms). */
+/** When the first episode of a fault that is recurring now began (Unix ms). */
 export function instabilityStart(state: ObservedSituation): number | undefined {
-  const starts = unstableServers(state).map(({ from }) => wallOf(from, state.at))
+  const starts = [...unstableServers(state), recurringStallsOf(state) ?? []]
+    .flat()
+    .map(({ from }) => wallOf(from, state.at))
   return starts.length === 0 ? undefined : Math.min(...starts)
 }
 
@@ -36,7 +38,7 @@ function faultyServersOf(record: RecordFacts): readonly string[] {
 
 /** Whether a fault that begins at `at` may still continue this record. */
 export function awaitsRepeat(record: RecordFacts, at: number): boolean {
-  return Math.abs(at - (record.until ?? at)) < stableAfterMs && faultyServersOf(record).length > 0
+  return Math.abs(at - (record.until ?? at)) < repeatWithinMs && faultyServersOf(record).length > 0
 }
 
 /**

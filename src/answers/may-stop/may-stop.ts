@@ -319,6 +319,7 @@ const costsOfAnyRestart: readonly ObjectionCause[] = [
   'progress_unknown',
   'open_fault',
   'just_recovered',
+  'recurring_stalls',
   'unstable_server',
   'slow_broker',
   'slow_response',

@@ -49,7 +49,8 @@ import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { cannotStart, mayBeStarting, wasSeenToExit } from '../../engine/questions/servers/exits.ts'
 import { failureClause } from '../advice/lifecycle-text.ts'
 import { allProcesses } from '../../engine/questions/servers/processes.ts'
-import { unstableServers } from '../../engine/tracking/faults/unstable.ts'
+import { recurringStallsOf, unstableServers } from '../../engine/tracking/faults/unstable.ts'
+import { recurringStallsClause } from '../incidents/episode-text.ts'
 import { unstableClause } from '../advice/unstable-steps.ts'
 import { stillFiringClause } from '../advice/still-firing.ts'
 
@@ -334,6 +335,10 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
       .map((server) => unstableClause(state, server))
       .join('; '),
     todo: 'Follow the next steps on the status page first.',
+  }),
+  recurring_stalls: ({ state }) => ({
+    text: recurringStallsClause(recurringStallsOf(state)),
+    todo: 'Follow the advice on the status page first.',
   }),
   just_recovered: ({ state }) => ({
     text: `the cluster has only just recovered, and ${stillFiringClause(state.recoveredAlerts ?? [])}`,

@@ -15,8 +15,9 @@ import type { Situation } from '../../engine/situation.ts'
 import type { State } from '../../engine/store.ts'
 import { isOnlySeenByExporter, isUnconfirmedFailover } from '../../engine/tracking/failovers/confirmation.ts'
 import { withoutUnconfirmedImpact } from '../../engine/tracking/failovers/failovers.ts'
-import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
-import type { ServerFailureCause, FailedServer, Failover, FailureRun } from '../../engine/records/failovers.ts'
+import { repeatWithinMs } from '../../engine/subjects/episodes/recurrence.ts'
+import type { FailureRun } from '../../engine/subjects/episodes/failure-runs.ts'
+import type { ServerFailureCause, FailedServer, Failover } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
 import { cannotStart, outageOf } from '../../engine/questions/servers/exits.ts'
 import { isDisprovedByStart } from '../../engine/subjects/brokers/exit-causes.ts'
@@ -240,6 +241,6 @@ export function crashLoopText(
   return {
     text: capitalize(clause),
     whileServing: `Serving, but ${clause}`,
-    advice: `${look} Until it has been up for ${stableAfterMs / 60_000} minutes, run may-stop before you restart another broker.`,
+    advice: `${look} Until it has been up for ${repeatWithinMs / 60_000} minutes, run may-stop before you restart another broker.`,
   }
 }

@@ -60,5 +60,6 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   probably_under_min_isr: own,
   min_isr_unread: own,
   min_isr_restored: own,
+  stalls_recurring: providerAdvice,
   recovered: own,
 }

@@ -31,7 +31,7 @@ import { votersOf } from '../../engine/questions/servers/repeated-errors.ts'
 import { compactionText } from './compaction.ts'
 import { producerIdFloodText } from './producer-ids.ts'
 import { silentTopicText, unmatchedTopicLimitText } from './silent-topics.ts'
-import { recoveredText } from './recovered.ts'
+import { recoveredText, recurringStallsText } from './recovered.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
 
@@ -161,6 +161,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   topic_silent: (faults) => [silentTopicText(detailsOf(faults))],
   topic_limit_unmatched: each(unmatchedTopicLimitText),
   min_isr_restored: each(unknowns.minIsrRestoredText),
+  stalls_recurring: each(recurringStallsText),
   recovered: each(recoveredText),
 }
 

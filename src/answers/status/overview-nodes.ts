@@ -18,7 +18,7 @@ import {
   type QuorumMember,
   type ServerLevel,
 } from '../../engine/tracking/server-conditions.ts'
-import { crashLoopOf } from '../../engine/tracking/faults/redundancy.ts'
+import { crashLoopOf } from '../../engine/questions/servers/unstable.ts'
 import { controllerIdAt, kraftVoters } from '../../engine/questions/servers/controllers.ts'
 import { brokerVersions } from '../../engine/questions/servers/versions.ts'
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'

@@ -1,6 +1,9 @@
-/** The sentences for critical alerts that outlast their faults. */
+/** The sentences for faults that are not seen now, and may return. */
 import type { FiringAlert } from '../../engine/records/faults.ts'
+import type { Recurrence } from '../../engine/subjects/episodes/recurrence.ts'
+import { capitalize } from '../../model/text/text.ts'
 import { stillFiringClause } from '../advice/still-firing.ts'
+import { recurringStallsClause } from '../incidents/episode-text.ts'
 import type { Wording } from './finding.ts'
 
 export function recoveredText(alerts: readonly FiringAlert[]): Wording {
@@ -9,5 +12,15 @@ export function recoveredText(alerts: readonly FiringAlert[]): Wording {
     text: `${clause}, although the fault is no longer seen.`,
     whileServing: `Recovered, but ${clause}.`,
     advice: 'Wait for the alert to resolve. That takes up to 2 minutes, unless the fault returns.',
+  }
+}
+
+export function recurringStallsText(stalls: Recurrence): Wording {
+  const clause = recurringStallsClause(stalls)
+  return {
+    text: `${capitalize(clause)}.`,
+    whileServing: `Serving now, but ${clause}.`,
+    advice:
+      'Look for packet loss between the brokers (ip -s link, nstat TcpRetransSegs), and for ReplicaFetcher errors in their logs. The incident names the partitions.',
   }
 }

@@ -16,6 +16,7 @@ import { areAllTopicsHidden, possiblyIsolatedLeaders, watchReplicasMs } from '..
 import { longestResponseMs } from '../../engine/questions/brokers/response-times.ts'
 import { slowResponseMs } from '../../model/facts/response-times.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
+import { episodesOf } from '../../engine/questions/servers/unstable.ts'
 import { factsText, refusedText } from './fact-text.ts'
 import { awaitsProofOfLife, seemsHung, type CheckObservation } from './observe.ts'
 import { providerAdvice } from '../../answers/advice/managed-steps.ts'
@@ -287,8 +288,24 @@ export function limitsOf(observation: CheckObservation): readonly string[] {
       `A silent broker still has its session, so only the link from this host may have failed.${moreTime}`,
     isFailoverPending(state) &&
       'The time of the failure is not known. Countdowns may begin with this check, so a failover can come sooner.',
+    ...passedEpisodes(state),
     'One check writes nothing and has no history. It misses lost records, flapping, disks that fill up, stalls of idle partitions, and dead brokers without replicas.',
   ].filter((text) => text !== false)
+}
+
+/** A sentence about the brokers that have paused during the check, and have no finding because they respond again. */
+function passedEpisodes(state: CheckObservation['state']): readonly string[] {
+  const ids = [...state.judgement.brokers].flatMap(([id, verdict]) => {
+    const { episodes, instability } = episodesOf(state, { kind: 'broker', id: String(id) })
+    const hasPaused = episodes.some(({ symptom }) => symptom === 'slow' || symptom === 'unresponsive')
+    return hasPaused && instability === undefined && verdict.state === 'up' && verdict.slowness === undefined
+      ? [id]
+      : []
+  })
+  if (ids.length === 0) return []
+  return [
+    `${capitalize(brokers(ids))} responded late during this check. Only a running exporter shows whether that keeps happening.`,
+  ]
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * The records of failovers and of repeated failures, which tracking/failovers/ keeps. They are saved in the state file as
+ * The records of failovers, which tracking/failovers/ keeps. They are saved in the state file as
  * they are, so their field names must not change.
  */
 import type { FailureReason } from '../../model/helpers/result.ts'
@@ -183,23 +183,7 @@ export interface FailoverCost {
   readonly groups: readonly string[]
 }
 
-/** The consecutive failures of one broker, which may be a crash loop. Times are Unix ms. */
-export interface FailureRun {
-  readonly broker: number
-  readonly failures: number
-  /** How many of the failures are failed starts whose cause a successful start disproves. */
-  readonly disprovable?: number | undefined
-  readonly firstAt: number
-  readonly lastAt: number
-  /** Identifies the last failed start that was counted, until the broker responds again. */
-  readonly failedStartAt?: number | undefined
-  /** Since when the broker has responded without a break. */
-  readonly upSince?: number | undefined
-}
-
 export interface FailoverRecords {
   /** All open failovers and the most recent finished ones, oldest first. */
   readonly records: readonly Failover[]
-  /** The brokers that have failed, and have not been stable since. */
-  readonly runs: readonly FailureRun[]
 }

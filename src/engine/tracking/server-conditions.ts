@@ -3,7 +3,6 @@
  * as a broker.
  */
 import { isImpaired, type Broker } from '../subjects/brokers/details.ts'
-import { crashLoopOf } from './faults/redundancy.ts'
 import { serversInMaintenance } from './turn-phases.ts'
 import type { Situation, Watched } from '../situation.ts'
 import { isCombinedController, kraftVoters } from '../questions/servers/controllers.ts'
@@ -17,7 +16,7 @@ import {
 import { isContradicted } from '../questions/servers/reachability.ts'
 import { lifecycleOf } from '../questions/servers/exits.ts'
 import type { ServerLifecycle } from '../subjects/server-lifecycle/lifecycle.ts'
-import { episodesOf } from '../questions/servers/unstable.ts'
+import { crashLoopOf, episodesOf } from '../questions/servers/unstable.ts'
 
 export type ServerLevel = 'critical' | 'warning' | 'unknown' | 'maintenance' | 'ok'
 

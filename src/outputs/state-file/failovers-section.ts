@@ -4,16 +4,18 @@
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { Section } from './file.ts'
-import { amount, objectOf, savedTime as time } from './schemas.ts'
+import { amount, monoAfterRestart, objectOf, savedTime as time } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
 import {
   allUnresponsiveOutcomes,
   type Failover,
   type FailoverCost,
   type FailoverDataLoss,
-  type FailureRun,
   type AllUnresponsivePeriod,
 } from '../../engine/records/failovers.ts'
+import { failureRunsOf } from '../../engine/questions/servers/unstable.ts'
+import { failuresOf, type FailureRun } from '../../engine/subjects/episodes/failure-runs.ts'
+import { lifecycleKey } from '../../engine/subjects/server-lifecycle/lifecycle.ts'
 import { savedMember } from './failed-server.ts'
 
 const record = objectOf<Failover>({
@@ -66,13 +68,22 @@ const failovers = z.object({
 export function failoverSection(store: Store): Section {
   return {
     write() {
-      const { records, seen, runs } = store.state.failovers
+      const { records, seen } = store.state.failovers
+      const runs = failureRunsOf(store.state)
+      // The times of a run are converted anew for each write, and may differ by a millisecond.
+      const counts = runs.map(({ broker, failures, disprovable, failedStartAt, upSince }) => [
+        broker,
+        failures,
+        disprovable,
+        failedStartAt,
+        upSince === undefined,
+      ])
       // A failover's impact grows continuously, so leave it out of `changes`. Otherwise the file would be rewritten
       // constantly.
       const steps = records.map(({ from, until, members }) => ({ from, until, members }))
       return {
         parts: { failovers: { records, served: [...seen], ...(runs.length > 0 && { runs }) } },
-        changes: [JSON.stringify([steps, runs]), seen],
+        changes: [JSON.stringify([steps, counts]), seen],
       }
     },
     read(found, writtenAt) {
@@ -80,7 +91,10 @@ export function failoverSection(store: Store): Section {
       // Skip a record that does not parse. A later release may have written a cause that this one cannot describe.
       const known = records.flatMap((row) => record.safeParse(row).data ?? [])
       const resumed = known.map((each) => (each.until === undefined ? { ...each, hasGap: true } : each))
-      store.restoreFailovers({ records: resumed, seen: new Set(served), runs })
+      store.restoreFailovers({ records: resumed, seen: new Set(served) })
+      const monoOf = monoAfterRestart(writtenAt, store.state.at)
+      const keyOf = ({ broker }: FailureRun): string => lifecycleKey({ kind: 'broker', id: String(broker) })
+      store.restoreEpisodes('failures', new Map(runs.map((each) => [keyOf(each), failuresOf(each, monoOf)])))
       if (found['failovers'] !== undefined) store.continueFrom(writtenAt)
     },
   }

@@ -30,6 +30,7 @@ const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
   ['migration', 'nothing'],
   ['compaction', 'nothing'],
   ['topicActivity', 'nothing'],
+  ['episodes', 'nothing'],
   ['failovers', 'records'],
   ['truncations', 'fields'],
   ['uncleanElections', 'fields'],

@@ -10,6 +10,7 @@ import type { Configs } from '../../../src/model/facts/configs.ts'
 import type { Incident } from '../../../src/model/records/incident.ts'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
 import type { BrokerEnds, Layout } from '../../../src/model/facts/topology.ts'
+import { episodeSection } from '../../../src/outputs/state-file/episodes-section.ts'
 import { failoverSection } from '../../../src/outputs/state-file/failovers-section.ts'
 import { StateFile } from '../../../src/outputs/state-file/file.ts'
 import { IncidentLog } from '../../../src/answers/incidents/incident-log.ts'
@@ -169,7 +170,12 @@ export class WatchedCluster {
   stateFile(path: string): StateFile {
     const { store } = this.store
     const clock = () => this.store.now
-    const sections = [outageSection(store, clock), failoverSection(store), incidentSection(this.log.recorder, store)]
+    const sections = [
+      outageSection(store, clock),
+      failoverSection(store),
+      episodeSection(store),
+      incidentSection(this.log.recorder, store),
+    ]
     return new StateFile(path, sections, { clock, clusterId: () => undefined, warn: () => undefined })
   }
 

@@ -70,6 +70,7 @@ class Watch {
       if (store.state.judgement.reachable === true) store.receives('topology', this.topology)
       store.receives('certificates', await this.#source.observe(pollOf(store.state.view))).tick()
       this.#alerts = nextAlerts(this.#alerts, store.state, store.now)
+      store.store.setFiringAlerts(this.#alerts.filter(isFiring))
     }
     return this
   }
@@ -169,6 +170,26 @@ it.each(['KafkaCertificateExpired', 'KafkaCertificateExpiresSoon'] as const)(
     expect((await watch.run(100)).firing).not.toContain(name)
   },
 )
+
+it('calls an inherited page recovered only once every certificate has been read', async () => {
+  const watch = new Watch({}).inherits('KafkaCertificateExpired')
+  watch.failures = { 3: 'refused' }
+  expect((await watch.run(20)).store.state.recoveredAlerts).toBeUndefined()
+  watch.failures = {}
+  expect((await watch.run(12)).store.state.recoveredAlerts).toMatchObject([{ name: 'KafkaCertificateExpired' }])
+  expect((await watch.run(100)).store.state.recoveredAlerts).toBeUndefined()
+})
+
+it('does not call the cluster recovered while an expired certificate pages, so that its brokers can restart', async () => {
+  const watch = await new Watch({ all: [expired] }).run(100)
+  expect(watch.firing).toContain('KafkaCertificateExpired')
+  for (const id of [1, 2, 3]) {
+    const { against } = judgeStop(watch.store.state, { ...noServers, brokers: new Set([id]) })
+    expect(against.map(({ cause }) => cause)).not.toContain('just_recovered')
+    watch.chains = { ...watch.chains, [`kafka${id}`]: [fresh] }
+    await watch.run(68)
+  }
+})
 
 it("objects to a stop while another server's certificate is rejected", async () => {
   const { state } = (await new Watch({ kafka2: [expired] }).run(4)).store

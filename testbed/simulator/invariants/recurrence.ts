@@ -57,12 +57,10 @@ export function* onlyRepeatsAreUnstable({ truth, outputs }: Moment): Iterable<Ob
   for (const { kind, reason, targets, text } of outputs.status.nextSteps) {
     if (kind !== 'broker' || (reason !== 'unstable' && reason !== 'restart_loop')) continue
     const faults = faultsOf(truth, Number(targets[0])).filter(({ until }) => now - until < longestMemoryMs)
-    const [last, previous] = faults.toSorted((a, b) => b.until - a.until)
+    const [last] = faults.toSorted((a, b) => b.until - a.until)
     if (truth.isAllPlanned) yield ['planned work is unstable', text]
-    else if (last === undefined || previous === undefined || faults.length < 3)
-      yield ['unstable after fewer than three faults', text]
-    else if (now - last.until >= Math.max(endsWithinMs, 1.5 * (last.from - previous.until)))
-      yield ['unstable long after the repair', text]
+    else if (last === undefined || faults.length < 3) yield ['unstable after fewer than three faults', text]
+    else if (now - last.until >= endsWithinMs) yield ['unstable long after the repair', text]
   }
 }
 

@@ -1,5 +1,6 @@
-/** The faults of the drill. Each hits node 2, or the exporter. The rules of nftables exist only in the testbed's namespaces. */
+/** The faults of the drill. Each hits node 2, the exporter, or each broker in turn. The rules of nftables exist only in the testbed's namespaces. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Exporter } from '../../exporter/exporter.ts'
 import { runOrThrow } from '../../helpers/run.ts'
 import { requireObserver } from '../../observer.ts'
 import type { Cluster } from '../../types.ts'
@@ -15,13 +16,14 @@ const TABLE = 'ip recurring'
  * What is right for a case:
  * - `unstable`: a steady warning, no yes, and one incident.
  * - `agrees`: the status does not say that Kafka serves while the producer's writes are late.
- * - `healthy`: no outage is recorded, and no critical alert about Kafka fires.
+ * - `healthy`: no outage is recorded, no critical alert about Kafka fires, and no server is called unstable.
  * - `calm`: the same, and no alert at all fires.
+ * - `planned`: no alert fires, and no server is called unstable.
  */
-export type Expectation = 'unstable' | 'agrees' | 'healthy' | 'calm'
+export type Expectation = 'unstable' | 'agrees' | 'healthy' | 'calm' | 'planned'
 
 /** Starts the fault, and returns its repair. */
-type Inject = (cluster: Cluster, amount: number) => Promise<() => Promise<unknown>>
+type Inject = (cluster: Cluster, amount: number, exporter: Exporter) => Promise<() => Promise<unknown>>
 
 interface Kind {
   readonly about: string
@@ -29,6 +31,8 @@ interface Kind {
   readonly parameters: readonly string[]
   readonly expects: Expectation
   readonly inject: Inject
+  /** The case is over when `inject` has returned. */
+  readonly endsByItself?: true
 }
 
 /** Adds the rules in the victim's namespace, or else in the observer's. */
@@ -58,6 +62,19 @@ const dropsOnLink =
   }
 
 const atRandom = (percent: number): string => `numgen random mod 100 < ${percent}`
+
+const noRepair = (): Promise<void> => Promise.resolve()
+
+const rollWithTurns: Inject = async (cluster, times, exporter) => {
+  for (let i = 0; i < times; i++)
+    for (const { id } of cluster.brokers) {
+      const { code, stdout } = await exporter.command(['may-stop', String(id), '--wait=90s'])
+      if (code !== 0) throw new Error(`broker ${id} got no turn: ${stdout}`)
+      await cluster.act('stop', `kafka${id}`)
+      await cluster.act('start', `kafka${id}`)
+    }
+  return noRepair
+}
 
 export const kinds: Readonly<Record<string, Kind>> = {
   pauses: {
@@ -97,11 +114,18 @@ export const kinds: Readonly<Record<string, Kind>> = {
       return addRules({ input: [drop], output: [mark, drop] })
     },
   },
+  rolls: {
+    about: 'rolling restarts with turns, one right after the other',
+    parameters: ['TIMES'],
+    expects: 'planned',
+    inject: rollWithTurns,
+    endsByItself: true,
+  },
   none: {
     about: 'nothing fails',
     parameters: [],
     expects: 'calm',
-    inject: () => Promise.resolve(() => Promise.resolve()),
+    inject: () => Promise.resolve(noRepair),
   },
 }
 
@@ -121,12 +145,18 @@ export function parseCase(name: string): Case | undefined {
 }
 
 /** Plays the fault for about this long, and resolves once it is repaired. */
-export async function playFault(cluster: Cluster, { inject, numbers }: Case, seconds: number): Promise<void> {
+export async function playFault(
+  cluster: Cluster,
+  exporter: Exporter,
+  { inject, numbers, endsByItself }: Case,
+  seconds: number,
+): Promise<void> {
   const [amount = 0, every] = numbers
   const from = performance.now()
   for (let at = 0; at < seconds; at += every ?? seconds) {
     await sleep(Math.max(0, from + at * 1_000 - performance.now()))
-    const repair = await inject(cluster, amount)
+    const repair = await inject(cluster, amount, exporter)
+    if (endsByItself) return
     await sleep((every === undefined ? seconds : amount) * 1_000)
     await repair()
   }

@@ -80,6 +80,12 @@ const claimsNoOutage: Rule = ({ samples, impacts }) => {
   return [...impacts, ...new Set(pages.map((alert) => `${nameOf(alert)} fired`))]
 }
 
+const callsNothingUnstable: Rule = ({ samples }) =>
+  samples
+    .filter(({ summary }) => summary.includes(' is unstable'))
+    .slice(0, 1)
+    .map(({ summary }) => `the status said: ${summary}`)
+
 const raisesNoAlert: Rule = ({ samples }) => [...firingsOf(samples).keys()].map((name) => `${name} fired`)
 
 const firesOnce: Rule = ({ samples }) =>
@@ -94,8 +100,9 @@ const ends: Rule = ({ samples, repairedAt }) =>
 const rules: Readonly<Record<Expectation, readonly Rule[]>> = {
   unstable: [warnsSteadily, firesOnce, ends],
   agrees: [agreesWithProducer, firesOnce, ends],
-  healthy: [claimsNoOutage, ends],
-  calm: [claimsNoOutage, raisesNoAlert, ends],
+  healthy: [claimsNoOutage, callsNothingUnstable, ends],
+  calm: [claimsNoOutage, callsNothingUnstable, raisesNoAlert, ends],
+  planned: [callsNothingUnstable, raisesNoAlert, ends],
 }
 
 export function findingsOf(played: Played): readonly string[] {

@@ -9,7 +9,7 @@ import { reexecInObserver } from '../../observer.ts'
 import { kinds, parseCase, VICTIM } from './faults.ts'
 import { play, TOPIC } from './play.ts'
 
-const USUAL_CASES = ['pauses:6:20', 'flaps:6:20', 'pauses:3:10', 'loss:20', 'mtu', 'own-loss:30', 'none']
+const USUAL_CASES = ['pauses:6:20', 'flaps:6:20', 'pauses:3:10', 'loss:20', 'mtu', 'own-loss:30', 'none', 'rolls:2']
 
 const HELP = `Plays faults that come and go on broker ${VICTIM}, and compares the status, may-stop, the alerts and the reports with
 producers that write with acks=all. Needs root and nftables.
@@ -17,7 +17,7 @@ producers that write with acks=all. Needs root and nftables.
   npm run trial -- recurring [CASE]... [OPTION]...
 
   --kafka VERSION  default 4.4.0; before 4.0 with ZooKeeper
-  --seconds N      how long each fault is played; default 180
+  --seconds N      how long each fault is played; default 160
   --checkout DIR   tests another built checkout
 
 Cases (default: ${USUAL_CASES.join(' ')}):
@@ -45,7 +45,7 @@ if (values.help === true) {
   console.log(HELP)
   process.exit(0)
 }
-const { kafka = '4.4.0', seconds = '180', checkout } = values
+const { kafka = '4.4.0', seconds = '160', checkout } = values
 if (!/^[1-9]\d*$/.test(seconds)) refuse('--seconds takes a positive integer')
 const names = positionals.length === 0 ? USUAL_CASES : positionals
 const cases = names.map((name) => parseCase(name) ?? refuse(`unknown case: ${name}`))

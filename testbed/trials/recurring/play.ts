@@ -100,7 +100,9 @@ export async function play(cluster: Cluster, played: Case, settings: Settings): 
         if (taken.at > repairedAt + (isCalm(taken) ? SETTLE_MS : ENDS_WITHIN_MS)) return
       }
     }
-    const fault = playFault(cluster, played, settings.seconds).finally(() => (repairedAt = performance.now() - from))
+    const fault = playFault(cluster, exporter, played, settings.seconds).finally(
+      () => (repairedAt = performance.now() - from),
+    )
     await Promise.all([fault, watch()])
 
     const { incidents } = (await exporter.json('/api/v1/incidents')) as IncidentListJson

@@ -159,6 +159,7 @@ const rules = {
   starting: { reason: 'starting', answer: 'no' },
   open_fault: { reason: 'open-fault', answer: 'unknown' },
   unstable_server: { reason: 'open-fault', answer: 'no' },
+  recurring_stalls: { reason: 'open-fault', answer: 'no' },
   just_recovered: { reason: 'open-fault', answer: 'no' },
   slow_broker: { reason: 'open-fault', answer: 'no' },
   slow_response: { reason: 'open-fault', answer: 'unknown' },

@@ -1,32 +1,39 @@
 /** Distinguishes a server's episodes from a fault of the exporter's own network or CPU, which affects all servers alike. */
 import { lifecycleKey, type ServerLifecycle } from '../server-lifecycle/lifecycle.ts'
-import { pauseRule, type EpisodeRecords } from './server-episodes.ts'
+import { pauseRule, type EpisodeRecords, type ServerEpisode } from './server-episodes.ts'
 
 type ServerKey = Pick<ServerLifecycle, 'kind' | 'id'>
 
 /**
- * Another server is affected alike if it has had at least this share of the server's episodes. Lost packets hit the
- * servers at random, while one pause of each other broker must not excuse a broker that has had ten.
+ * Another server is affected alike if its episodes add up to this share of the server's. Lost packets hit the servers
+ * at random, while one slow response of each other broker must not excuse a broker that has hung for half a minute.
  */
-const alikeShare = 0.25
+const alikeShare = 0.15
 
 /**
- * Whether most other brokers, or most other servers of this server's kind, have recently had about as many episodes that
- * Kafka did not confirm. The server's own unconfirmed episodes are then no evidence against it.
+ * Whether most other brokers, most other servers of this server's kind, or most of all other servers are affected alike
+ * by episodes that Kafka did not confirm. The server's own unconfirmed episodes are then no evidence against it. A
+ * server with less than `minMs` of such episodes does not count as affected.
  */
 export function isOwnTrouble(
   server: ServerKey,
   servers: readonly ServerKey[],
   records: EpisodeRecords,
   now: number,
+  minMs = 1,
 ): boolean {
-  const unconfirmedOf = (each: ServerKey): number =>
-    (records.get(lifecycleKey(each))?.episodes ?? []).filter(
-      ({ isConfirmed, until }) => !isConfirmed && now - until < pauseRule.windowMs,
-    ).length
-  const needed = Math.max(1, alikeShare * unconfirmedOf(server))
-  return [...new Set(['broker', server.kind])].some((kind) => {
-    const others = servers.filter((each) => each.kind === kind && lifecycleKey(each) !== lifecycleKey(server))
-    return others.filter((each) => unconfirmedOf(each) >= needed).length > others.length / 2
-  })
+  const msOf = (each: ServerKey): number => unconfirmedMs(records.get(lifecycleKey(each))?.episodes ?? [], now)
+  const neededMs = Math.max(minMs, alikeShare * msOf(server))
+  const others = servers.filter((each) => lifecycleKey(each) !== lifecycleKey(server))
+  const ofKinds = ['broker', server.kind].map((kind) => others.filter((each) => each.kind === kind))
+  return [...ofKinds, others].some((group) => group.filter((each) => msOf(each) >= neededMs).length > group.length / 2)
+}
+
+/** The length of the recent episodes that only the exporter saw. Exits are left out, because lost packets close no port. */
+export function unconfirmedMs(episodes: readonly ServerEpisode[], now: number): number {
+  return episodes
+    .filter(
+      ({ isConfirmed, symptom, until }) => !isConfirmed && symptom !== 'exited' && now - until < pauseRule.windowMs,
+    )
+    .reduce((sum, { from, until }) => sum + until - from, 0)
 }

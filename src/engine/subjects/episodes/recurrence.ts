@@ -13,13 +13,17 @@ export interface Episode {
 interface Threshold {
   readonly count: number
   readonly totalMs: number
+  /** Only the episodes of this last part of the rule's window count. */
+  readonly withinMs?: number
 }
 
 export interface RecurrenceRule {
   /** Episodes are added up over this time, back from the end of the newest one. */
   readonly windowMs: number
-  /** Reaching any one of them is enough. */
+  /** The fault is recurring if its episodes reach any one of these. */
   readonly thresholds: readonly Threshold[]
+  /** The fault has ended after this long without an episode. Default: `quietMs`. */
+  readonly endsAfterMs?: number
 }
 
 /** A recurring fault, with the figures of its episodes in the rule's window. */
@@ -28,59 +32,72 @@ export interface Recurrence extends Episode {
   readonly totalMs: number
 }
 
-/** A recurring fault has ended after this long without an episode, unless its episodes were further apart than that. */
+/** By default, a recurring fault has ended after this long without an episode. */
 export const quietMs = 120_000
-/** The next episode may come this many times later than the recent ones did, because a period varies. */
-const gapTolerance = 1.25
 /**
- * The episodes other than the longest ones must add up to this much. One long failure and two slow responses of a
- * second are no pattern.
+ * A server that fails again within this time after it has recovered repeats its fault. The failures then share a crash
+ * loop, a failover record and an incident.
+ */
+export const repeatWithinMs = 600_000
+/**
+ * For a threshold of N episodes, the episodes other than the N - 1 longest must add up to this time, or to
+ * the threshold's average length if that is less. Otherwise two long failures and one slow response of a second would count as three episodes.
  */
 const minRestMs = 2_500
 
 /**
- * The recurring fault that these episodes (oldest first) show, if any. A fault that `wasRecurring` needs one episode less
- * and half of the time, so that the verdict does not flap when an old episode leaves the window.
+ * The recurring fault that these episodes (oldest first) show, if any. `wasRecurring` is the previous
+ * verdict. To stay recurring, a fault needs one episode less than a threshold, and half of its time. Otherwise the verdict
+ * would flap each time an old episode leaves the window.
  *
  * Example: a broker pauses for 6 s in every 20, and the rule asks for 3 episodes and 30 s. The fault is recurring from
  * the end of the fifth pause, at 86 s, until 120 s after the last one.
  */
 export function recurrenceOf(
   episodes: readonly Episode[],
-  { windowMs, thresholds }: RecurrenceRule,
+  rule: RecurrenceRule,
   now: number,
   wasRecurring = false,
 ): Recurrence | undefined {
+  const { windowMs, thresholds } = rule
   const until = episodes.at(-1)?.until
-  if (until === undefined || now - until >= endsAfterMs(episodes)) return undefined
-  const recent = episodes.filter((episode) => until - episode.until < windowMs)
-  const lengths = recent.map((episode) => episode.until - Math.max(episode.from, until - windowMs))
-  const [count, totalMs] = [lengths.length, sum(lengths)]
-  const shortestFirst = lengths.toSorted((a, b) => a - b)
+  if (until === undefined || hasEnded(episodes, rule, now)) return undefined
+  const within = (ms: number): readonly Episode[] => episodes.filter((episode) => until - episode.until < ms)
+  const lengthsWithin = (ms: number): readonly number[] =>
+    within(ms).map((episode) => episode.until - Math.max(episode.from, until - ms))
   const isReached = (needed: Threshold): boolean => {
+    const shortestFirst = lengthsWithin(needed.withinMs ?? windowMs).toSorted((a, b) => a - b)
+    const [count, totalMs] = [shortestFirst.length, sum(shortestFirst)]
     if (wasRecurring) return count >= needed.count - 1 && totalMs >= needed.totalMs / 2
     const restMs = sum(shortestFirst.slice(0, count - needed.count + 1))
-    return count >= needed.count && totalMs >= needed.totalMs && restMs >= Math.min(minRestMs, needed.totalMs)
+    return (
+      count >= needed.count && totalMs >= needed.totalMs && restMs >= Math.min(minRestMs, needed.totalMs / needed.count)
+    )
   }
-  return thresholds.some(isReached) ? { from: recent[0]?.from ?? until, until, count, totalMs } : undefined
+  if (!thresholds.some(isReached)) return undefined
+  const lengths = lengthsWithin(windowMs)
+  return { from: within(windowMs)[0]?.from ?? until, until, count: lengths.length, totalMs: sum(lengths) }
 }
 
-/** How long after the newest episode the fault has ended. Of the last two gaps the shorter counts, as one may be chance. */
-function endsAfterMs(episodes: readonly Episode[]): number {
-  const [first, second, third] = episodes.slice(-3)
-  if (first === undefined || second === undefined || third === undefined) return quietMs
-  return Math.max(quietMs, gapTolerance * Math.min(second.from - first.until, third.from - second.until))
+/** Whether the newest episode is so long ago that a recurring fault would have ended. */
+export function hasEnded(
+  episodes: readonly Episode[],
+  { endsAfterMs = quietMs }: RecurrenceRule,
+  now: number,
+): boolean {
+  return now - (episodes.at(-1)?.until ?? -Infinity) >= endsAfterMs
 }
 
-/** No rule looks further back than this from the newest episode, and no fault outlasts its newest episode by more. */
-const maxAgeMs = 600_000
-/** Bounds a list, however short its episodes are. So many of them reach every threshold. */
-const maxEpisodes = 200
+/** The longest list of episodes. It bounds memory and the state file, and is far above every threshold's count. */
+export const maxEpisodes = 200
 
-/** Drops the episodes that no rule can use any more. Returns the same list if there are none. */
+/**
+ * Drops the episodes that ended `repeatWithinMs` before the newest one, and all of them once the newest is that old.
+ * Returns the same list if it drops none.
+ */
 export function withoutOld<E extends Episode>(episodes: readonly E[], now: number): readonly E[] {
   const newest = episodes.at(-1)?.until ?? now
-  const kept = now - newest >= maxAgeMs ? [] : episodes.filter(({ until }) => newest - until < maxAgeMs)
+  const kept = now - newest >= repeatWithinMs ? [] : episodes.filter(({ until }) => newest - until < repeatWithinMs)
   return kept.length === episodes.length && kept.length <= maxEpisodes ? episodes : kept.slice(-maxEpisodes)
 }
 

@@ -5,13 +5,13 @@
 import { listHas, listLength, type IntLists } from '../../../model/helpers/int-lists.ts'
 import type { BadLink } from '../brokers/common-cause.ts'
 import type { PartitionVerdicts } from './partitions.ts'
-import { recurrenceOf, withoutOld, type Episode, type RecurrenceRule } from '../episodes/recurrence.ts'
+import { recurrenceOf, repeatWithinMs, withoutOld, type Episode, type RecurrenceRule } from '../episodes/recurrence.ts'
 
 /**
  * When a link (one follower that fetches from one leader) flaps. Two drops can be two unrelated pauses. The window is
  * long, because Kafka may take 45 s to shrink an ISR.
  */
-const flapRule: RecurrenceRule = { windowMs: 600_000, thresholds: [{ count: 3, totalMs: 0 }] }
+const flapRule: RecurrenceRule = { windowMs: repeatWithinMs, thresholds: [{ count: 3, totalMs: 0 }] }
 /**
  * Drops that are closer together than this count as one, because the partitions of one link leave the ISR over several
  * polls.
@@ -21,7 +21,7 @@ const sameDropMs = 5_000
 interface LinkFlaps {
   readonly follower: number
   readonly leader: number
-  /** Each recent drop, the newest last. It ends when the follower last rejoined, or else at once. */
+  /** Each recent drop, the newest last. It ends when the follower rejoined, or else at once. */
   readonly drops: readonly Episode[]
   readonly hasRejoined: boolean
   /** The most partitions that one poll saw drop. */
@@ -64,7 +64,11 @@ function withChange(
   const lastDrop = drops.at(-1)
   const isNewDrop =
     left > 0 && (lastDrop === undefined || (known?.hasRejoined === true && now - lastDrop.from >= sameDropMs))
-  const ended = joined > 0 && lastDrop !== undefined ? drops.with(-1, { ...lastDrop, until: now }) : drops
+  // Only the first rejoin ends a drop. A follower also joins ISRs later, as in a reassignment.
+  const ended =
+    joined > 0 && lastDrop !== undefined && known?.hasRejoined !== true
+      ? drops.with(-1, { ...lastDrop, until: now })
+      : drops
   return {
     follower,
     leader,

@@ -46,7 +46,7 @@ export interface Stalls {
  * A high watermark that does not move at all for this long is stalled. A healthy follower can take 1.5 s after a leader
  * change: `replica.fetch.backoff.ms` plus `replica.fetch.wait.max.ms`.
  */
-const maxStandstillMs = 3_000
+export const maxStandstillMs = 3_000
 /** A high watermark that moves is stalled too, if a record waits this long. Followers absorb a burst in less time. */
 const maxCommitMs = 10_000
 /**

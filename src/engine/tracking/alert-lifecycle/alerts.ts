@@ -131,8 +131,7 @@ export function alertsAfter(
     const { startsAt } = alert
     const condition = conditions.get(alertKeyOf(alert))
     if (condition?.holds === true || startsAt === undefined) return []
-    const isFalse =
-      condition === undefined ? isKnownFalse(situation, { ...alert, startsAt }) : refutes(condition, alert)
+    const isFalse = isFaultOver({ ...alert, startsAt }, condition, situation)
     // Treat the condition of a group's resolved alert as false. Waiting until it is known to be false would never end
     // for an abandoned group, whose lag stays.
     const isClosed = alert.endsAt !== undefined && isAboutGroup(alert.name)
@@ -163,11 +162,17 @@ function inhibits(cause: AlertSubject, consequence: AlertSubject): boolean {
 }
 
 /**
- * Whether the condition is known to be false for this alert. A partly unknown condition does not refute an inherited
- * alert, because the earlier process may have fired it for the part that is unknown now.
+ * Whether the fault of a firing alert is known to be over. `condition` is undefined if no detector lists the fault. A
+ * partly unknown condition does not refute an inherited alert, because the earlier process may have fired it for the
+ * part that is unknown now.
  */
-function refutes({ holds, isPartlyUnknown = false }: AlertCondition, { isInherited = false }: Alert): boolean {
-  return holds === false && !(isInherited && isPartlyUnknown)
+export function isFaultOver(
+  alert: InheritedAlert & Pick<Alert, 'isInherited'>,
+  condition: AlertCondition | undefined,
+  situation: Watched,
+): boolean {
+  if (condition === undefined) return isKnownFalse(situation, alert)
+  return condition.holds === false && !(alert.isInherited === true && condition.isPartlyUnknown === true)
 }
 
 function whileHolding(

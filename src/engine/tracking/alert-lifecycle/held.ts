@@ -6,6 +6,7 @@ import type { AlertSubject } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'
 import { alertKeyOf } from './alerts.ts'
 import type { Decisions } from './decisions.ts'
+import type { Firing } from './recovery.ts'
 
 export interface HeldAlert extends AlertSubject {
   readonly agreement: Agreement
@@ -63,6 +64,15 @@ export class HeldAlerts {
     return [...bySubject.values()]
       .filter(({ phase, at }) => phase !== 'restored' || this.#now - at >= firstPollsMs)
       .map(({ alert: { name, labels }, phase }) => ({ name, labels, isFiring: phase !== 'resolved' }))
+  }
+
+  /** The reported alerts that are firing. One is inherited until this process has decided on it. */
+  get firing(): readonly Firing[] {
+    const restored = [...this.#entries.values()].filter(({ phase }) => phase === 'restored')
+    const inherited = new Set(restored.map(({ alert }) => alertKeyOf(alert)))
+    return this.reported
+      .filter(({ isFiring }) => isFiring)
+      .map((alert) => ({ ...alert, isInherited: inherited.has(alertKeyOf(alert)) }))
   }
 
   /** Replaces what was restored before, because the state file may turn out to be another cluster's. */

@@ -9,28 +9,33 @@ import {
   joinedSince,
   noEpisodes,
   withEpisode,
+  withoutRollingUpdates,
   type EpisodeRecord,
   type EpisodeRecords,
 } from '../../subjects/episodes/server-episodes.ts'
-import type { ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
+import { lifecycleKey, type ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { currentEpisodeOf, isStoppedInTurn, slowProbeMsOf } from './observations.ts'
 
 /** Returns the same map if no record has changed. `previousAt` is the time of the previous judgement (`mono` ms). */
 export function nextEpisodeRecords(situation: Situation, previousAt: number): EpisodeRecords {
   const { lives, episodes: before } = situation.history
-  const records = new Map<string, EpisodeRecord>()
+  const records = new Map(before)
   for (const [key, lifecycle] of lives) {
     const record = observed(before.get(key) ?? noEpisodes, lifecycle, situation, previousAt)
     if (record !== noEpisodes) records.set(key, record)
   }
   for (const [key, record] of records) {
     const lifecycle = lives.get(key)
-    // Only a response ends an instability, so a server that is not probed keeps its verdict.
-    if (lifecycle !== undefined && lifecycle.state !== 'unknown')
-      records.set(key, judged(record, lifecycle, records, situation))
+    if (lifecycle !== undefined) records.set(key, judged(record, lifecycle, records, situation))
+    else if (isOutdated(record, situation)) records.delete(key)
   }
   const isSame = records.size === before.size && [...records].every(([key, record]) => before.get(key) === record)
   return isSame ? before : records
+}
+
+/** Whether the record of an unlisted server can go. A restored record has to wait until a source lists its server. */
+function isOutdated({ episodes, failures }: EpisodeRecord, { at }: Situation): boolean {
+  return failures.length === 0 && withoutOld(episodes, at.mono).length === 0
 }
 
 function observed(
@@ -62,10 +67,16 @@ function judged(
 ): EpisodeRecord {
   if (record.episodes.length === 0 && record.instability === undefined) return record
   const episodes = withoutOld(record.episodes, at.mono)
-  const ifAllCount = instabilityOf(episodes, record.instability, at.mono)
+  const servers = [...history.lives.values()]
+  const peers = servers.filter((each) => each.kind === lifecycle.kind && each !== lifecycle)
+  const unplanned = withoutRollingUpdates(
+    episodes,
+    peers.flatMap((peer) => records.get(lifecycleKey(peer))?.episodes ?? []),
+  )
+  const ifAllCount = instabilityOf(unplanned, record.instability, at.mono)
   // Exits count in any case, because lost packets and a starved CPU close no port.
-  const certain = episodes.filter(({ isConfirmed, symptom }) => isConfirmed || symptom === 'exited')
-  const isDoubtful = ifAllCount !== undefined && isOwnTrouble(lifecycle, [...history.lives.values()], records, at.mono)
+  const certain = unplanned.filter(({ isConfirmed, symptom }) => isConfirmed || symptom === 'exited')
+  const isDoubtful = ifAllCount !== undefined && isOwnTrouble(lifecycle, servers, records, at.mono)
   const instability = isDoubtful ? instabilityOf(certain, record.instability, at.mono) : ifAllCount
   const isSame = episodes === record.episodes && isDeepStrictEqual(instability, record.instability)
   return isSame ? record : { ...record, episodes, instability }

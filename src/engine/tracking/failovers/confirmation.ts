@@ -33,7 +33,8 @@
  * |    |                                                                | the exporter's own responds                |
  * |  9 | it hangs, and was never contradicted                           | `probable`; after 30 s: `confirmed`        |
  * |    | or it is back from an undecided hang for less than 10 s        | `probable`; once prompt: `confirmed`       |
- * |    | (unless our probes of most other brokers have been late too)   |                                            |
+ * |    | ... and probes of some other servers have been late too        | `confirmed` only after 30 prompt seconds   |
+ * |    | ... and probes of most other brokers have been late too        | that of rows 10 to 15                      |
  * | 10 | back with current metadata                                     | `refuted`; `confirmed` if it had exited    |
  * |    |                                                                | and has not kept its leaderships           |
  * | 11 | it has exited                                                  | `probable`                                 |
@@ -45,6 +46,7 @@
  * | 16 | its exit cause is known                                        | `confirmed`                                |
  * | 17 | it is back                                                     | `probable`; from `improbable`: `refuted`   |
  * |    | it is back from `unwitnessed`, and the epoch is the same       | `refuted`, unless its port was closed      |
+ * |    | back without an election, and most servers' probes were late   | `refuted`, unless its port was closed      |
  * | 18 | the other servers miss it                                      | `confirmed`                                |
  * | 19 | otherwise                                                      | `probable`; `improbable` if contradicted   |
  * |    |                                                                | or perhaps at its connection limit         |
@@ -68,7 +70,7 @@ import type { AllUnresponsivePeriod, Confirmation, FailedServer, Failover } from
 import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { isQuorumLost } from './departure.ts'
-import { isJustBackFromHang, respondsPromptly } from './ended-hang.ts'
+import { isJustBackFromHang, verdictOnEndedHang } from './ended-hang.ts'
 import {
   epochOutcomeOf,
   hasKeptHanging,
@@ -79,7 +81,7 @@ import {
 } from './failure-evidence.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { causeByProbe } from './server-loss.ts'
-import { isProbablyOwnTrouble } from '../../questions/servers/unstable.ts'
+import { ownTroubleOf } from '../../questions/servers/unstable.ts'
 
 /**
  * Kafka confirms an ordinary failure within this time. Failovers on real clusters took 18 to 25.5 s with the default
@@ -182,8 +184,8 @@ function ofBroker(member: FailedServer, { members }: Failover, situation: Situat
   if (isNoticedByKafka(member, failedAlike(member, members), situation))
     return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed' // 8
   if (hangs) return hasKeptHanging(member, situation) ? 'confirmed' : 'probable' // 9
-  if (isJustBackFromHang(member, situation) && !isProbablyOwnTrouble(situation, member))
-    return respondsPromptly(member, situation) ? 'confirmed' : 'probable' // 9
+  const ofEndedHang = verdictOnEndedHang(member, situation)
+  if (ofEndedHang !== undefined) return ofEndedHang // 9
   if (isBackInMetadata) return hasExited(member) && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted' // 10
   if (hasExited(member)) return 'probable' // 11
   if (isBack) return last // 12
@@ -216,7 +218,11 @@ function ofQuorumServer(
 ): Confirmation {
   if (member.reason !== undefined) return 'confirmed' // 16
   const hasKeptEpoch = period?.outcome === 'same_epoch' && member.confirmation === 'unwitnessed' && !member.hasEnded
-  if (!isStillDown(member)) return isOnlySeenByExporter(member) || hasKeptEpoch ? 'refuted' : 'probable' // 17
+  if (!isStillDown(member)) {
+    const isOwnTrouble =
+      !member.hasEnded && quorumElectedAt === undefined && ownTroubleOf(situation, member) === 'likely'
+    return isOnlySeenByExporter(member) || hasKeptEpoch || isOwnTrouble ? 'refuted' : 'probable' // 17
+  }
   const presence = serverPresenceOf(situation, member)
   if (presence === 'down') return 'confirmed' // 18
   // A server at its connection limit closes new connections, and the quorum is not affected by that.

@@ -2,7 +2,8 @@
  * Distinguishes a pause from the start of an overload. In both, a broker accepts connections and answers nothing for
  * some seconds. After a pause it responds promptly again, while an overloaded broker stays slow.
  */
-import type { FailedServer } from '../../records/failovers.ts'
+import { ownTroubleOf } from '../../questions/servers/unstable.ts'
+import type { Confirmation, FailedServer } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 
 /**
@@ -10,6 +11,12 @@ import type { Situation } from '../../situation.ts'
  * counts as slow until it has answered three probes promptly, and this is ample time for three probes.
  */
 const promptWithinMs = 10_000
+
+/**
+ * How long the verdict on a hang waits if the exporter's own packet loss is a possible cause. At the start of such a
+ * loss, too few probes have been late to show it.
+ */
+const ownTroubleShowsWithinMs = 30_000
 
 /** Whether a broker is back from a hang that nothing has confirmed or contradicted. */
 export function isUndecidedHang({ kind, confirmation, lastReason, wasAlive, backAt }: FailedServer): boolean {
@@ -22,6 +29,17 @@ export function isJustBackFromHang(broker: FailedServer, { at }: Situation): boo
   return isUndecidedHang(broker) && at.wall - (broker.backAt ?? -Infinity) < promptWithinMs
 }
 
+/** The verdict on a broker that is back from an undecided hang. undefined if the hang was no pause. */
+export function verdictOnEndedHang(broker: FailedServer, situation: Situation): Confirmation | undefined {
+  if (!isUndecidedHang(broker)) return undefined
+  const ownTrouble = ownTroubleOf(situation, broker)
+  const waitMs = ownTrouble === 'possible' ? ownTroubleShowsWithinMs : 0
+  const backForMs = situation.at.wall - (broker.backAt ?? -Infinity)
+  if (ownTrouble === 'likely' || backForMs >= waitMs + promptWithinMs) return undefined
+  if (respondsPromptly(broker, situation)) return backForMs < waitMs ? 'probable' : 'confirmed'
+  return backForMs < promptWithinMs ? 'probable' : undefined
+}
+
 /**
  * The end of the last failure, if that end had to wait for the verdict on a hang. A failover or an incident is then
  * dated to this time, because the wait is no part of the recovery.
@@ -31,7 +49,7 @@ export function endBeforeVerdictOf(failures: readonly FailedServer[]): number | 
   return failures.some(({ recoveredAt }) => recoveredAt === end) ? end : undefined
 }
 
-export function respondsPromptly({ id }: FailedServer, { judgement }: Situation): boolean {
+function respondsPromptly({ id }: FailedServer, { judgement }: Situation): boolean {
   const broker = judgement.brokers.get(Number(id))
   return broker?.state === 'up' && broker.slowness === undefined
 }

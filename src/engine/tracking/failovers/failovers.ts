@@ -31,7 +31,8 @@ import { awaitsEpoch, isUnconfirmedFailover, withConfirmations } from './confirm
 import { endBeforeVerdictOf } from './ended-hang.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
-import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
+import { episodesOf } from '../../questions/servers/unstable.ts'
+import { repeatWithinMs } from '../../subjects/episodes/recurrence.ts'
 import {
   serverFailureCauses,
   type FailedServer,
@@ -82,7 +83,6 @@ const isSameClass = (a: FailureClass, b: FailureClass): boolean => a.kind === b.
 
 export const noFailovers: FailoverHistory = {
   records: [],
-  runs: [],
   seen: new Set(),
   attributedMs: 0,
   // The counters start at 0, because Prometheus would otherwise miss each counter's first increase.
@@ -104,13 +104,6 @@ const dataLossFoundWithinMs = 120_000
 const estimatedWithinMs = 600_000
 /** Servers that fail within this time of each other, as on one host or in one rack, share a failover record. */
 const sameFailoverWithinMs = 10_000
-/** A server that fails again this soon is in a crash loop. Kubernetes waits up to five minutes between restarts. */
-const crashLoopMs = 360_000
-/**
- * If a server is stopped cleanly twice with more than this time in between, the stops are separate operations, not a
- * restart loop.
- */
-const repeatedStopMs = 60_000
 /**
  * How long after the exporter's start a failover that has lost its quorum waits for a verdict on the quorum. That
  * verdict arrives within this time even through the brokers, but never if the quorum is not watched.
@@ -121,12 +114,7 @@ export function nextFailovers(last: FailoverHistory, previous: Moment, current: 
   // Nothing is known before the first probe of the brokers.
   if (current.judgement.reachable === undefined) return last
   const before = withTruncations(last, previous, current)
-  const next = withCost(withServers(before, previous, current), previous, current)
-  const failed = next.records
-    .filter(isOpen)
-    .flatMap(({ members }) => members.filter(({ overAt }) => overAt === undefined))
-  const runs = nextFailureRuns(next.runs, failed, current)
-  return runs === next.runs ? next : { ...next, runs }
+  return withCost(withServers(before, previous, current), previous, current)
 }
 
 function nextSeen(before: ReadonlySet<string>, added: readonly Server[], all: readonly Server[]): ReadonlySet<string> {
@@ -150,7 +138,7 @@ function withServers(before: FailoverHistory, previous: Moment, current: Moment)
   const attributedMs = before.attributedMs - releasedMs(records.filter(isBlip), current.ledger)
   records = records.filter((record) => !isBlip(record))
   const tallies = nextTallies(before, records)
-  return { ...before, records: withoutOldest(joinRepeats(records)), seen, tallies, attributedMs }
+  return { ...before, records: withoutOldest(joinRepeats(records, current)), seen, tallies, attributedMs }
 }
 
 /**
@@ -201,7 +189,6 @@ function withoutOldest(records: readonly Failover[]): readonly Failover[] {
 
 export const shiftFailovers: Shift<FailoverHistory> = (history, step) => ({
   ...history,
-  runs: shiftFailureRuns(history.runs, step),
   records: history.records.map((record) => (isOpen(record) ? shiftFailover(record, step) : record)),
 })
 
@@ -525,10 +512,10 @@ function isBlip({ from, until, members, dataLoss, totalSilence }: Failover): boo
   )
 }
 
-/** Merges the newest record into an earlier one if the same servers failed in the same way soon after recovering. */
-function joinRepeats(records: readonly Failover[]): readonly Failover[] {
+/** Merges the newest record into an earlier one if the same servers failed in the same way within `repeatWithinMs`. */
+function joinRepeats(records: readonly Failover[], situation: Situation): readonly Failover[] {
   const last = records.at(-1)
-  const first = last && earlierOccurrence(records, last)
+  const first = last && earlierOccurrence(records, last, situation)
   if (last === undefined || first === undefined) return records
   const members = last.members.map((member) => {
     const earlier = first.members.find((other) => serverKey(other) === serverKey(member))
@@ -557,11 +544,14 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
   return [...records.filter((record) => record !== last && record !== first), joined]
 }
 
-function earlierOccurrence(records: readonly Failover[], last: Failover): Failover | undefined {
+function earlierOccurrence(records: readonly Failover[], last: Failover, situation: Situation): Failover | undefined {
   if (last.members.some(({ cause }) => cause === 'unknown')) return undefined
   const isUndecided = last.members.some(({ kind, confirmation }) => kind === 'broker' && confirmation !== 'confirmed')
   if (isUndecided || isUnconfirmedFailover(last)) return undefined
-  const withinMs = last.members.every(({ cause }) => cause === 'clean_stop') ? repeatedStopMs : crashLoopMs
+  // Clean stops are separate operations, unless the record of episodes shows a loop.
+  const isOperation = (member: FailedServer): boolean =>
+    member.cause === 'clean_stop' && episodesOf(situation, member).instability?.pattern !== 'restarts'
+  if (last.members.every(isOperation)) return undefined
   const signatureOf = ({ members }: Failover): string =>
     members
       .map((member) => `${serverKey(member)} ${member.cause} ${member.reason ?? ''}`)
@@ -573,7 +563,7 @@ function earlierOccurrence(records: readonly Failover[], last: Failover): Failov
       record.until !== undefined &&
       !isUnconfirmedFailover(record) &&
       last.from >= record.from &&
-      last.from - record.until <= withinMs &&
+      last.from - record.until < repeatWithinMs &&
       signatureOf(record) === signatureOf(last),
   )
 }

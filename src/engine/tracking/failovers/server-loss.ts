@@ -35,7 +35,7 @@ import {
   withDeregistration,
   type MetadataAfterFailure,
 } from './departure.ts'
-import { isJustBackFromHang } from './ended-hang.ts'
+import { isJustBackFromHang, verdictOnEndedHang } from './ended-hang.ts'
 
 export const failedServerShifts: FieldShifts<FailedServer> = {
   lostAt: time,
@@ -153,7 +153,7 @@ function followBroker(before: FailedServer, situation: Situation): FailedServer 
   const id = Number(member.id)
   const metadata = metadataAfterFailure(member, situation)
   const isRecovered = isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation)
-  const awaitsVerdict = isJustBackFromHang(member, situation)
+  const awaitsVerdict = isJustBackFromHang(member, situation) || verdictOnEndedHang(member, situation) === 'probable'
   const recoveredAt = isRecovered ? (member.recoveredAt ?? (awaitsVerdict ? at.wall : undefined)) : undefined
   const updated = {
     ...member,

@@ -196,7 +196,7 @@ export type ForStop =
    * it. test/answers/may-stop/covered-faults.slow.test.ts tests this.
    */
   | { readonly coveredBy: PremiseName }
-  /** The answer is no for every stop but that of an unstable server, whose restart may be the repair. */
+  /** The answer is no for every stop, unless it restarts an unstable server and relies on no other unstable one. */
   | { readonly refuses: ObjectionCause }
   /** Why the fault makes no stop unsafe. */
   | { readonly harmless: string }

@@ -6,7 +6,7 @@
  * compiler asks for its steps and its sentence. `npm run docs` then generates its Prometheus rule.
  */
 import type { FactName } from '../../../model/sources.ts'
-import { stableAfterMs } from '../failovers/failure-runs.ts'
+import { repeatWithinMs } from '../../subjects/episodes/recurrence.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { isUnstable } from '../../questions/quorum/instability.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
@@ -268,7 +268,7 @@ export const faultKinds = {
     shows: 'text',
     forStop: {
       blocks: 'reliance',
-      clause: `repeated failures, until it has been up for ${stableAfterMs / 60_000} minutes`,
+      clause: `repeated failures, until it has been up for ${repeatWithinMs / 60_000} minutes`,
     },
     withoutBrokers: true,
     alert: warning('KafkaBrokerCrashLooping', 'A broker fails again and again.', {
@@ -282,7 +282,7 @@ export const faultKinds = {
     ...ofUnstable,
     detect: unstable.brokerUnstable,
     alert: warning('KafkaBrokerUnstable', 'A broker pauses or restarts again and again.', {
-      ...ofProbedBroker,
+      ...ofRegisteredBroker,
       ...endsSoon,
     }),
   },
@@ -639,7 +639,7 @@ export const faultKinds = {
       // KafkaControllerUnstable reports the same fault.
       unless: (situation): boolean => isUnstable(situation, situation.history.coordinator ?? 'zookeeper'),
       isOver: unstable.isRemovedVoter,
-      ifUnknown: 'keeps_firing',
+      ifUnknown: { refutedByHealth: 'no episode has been seen for minutes, and Kafka is healthy' },
     }),
   },
   quorum_unstable: {
@@ -716,6 +716,13 @@ export const faultKinds = {
   },
   loss_unchecked: { ...note, detect: lostRecords.dataLossUnchecked, withoutBrokers: true, forStop: pastLoss },
 
+  /** It has no alert of its own, because `writes_stalled` adds up the stalls, and pages if they go on. */
+  stalls_recurring: {
+    detect: unstable.stallsRecurring,
+    severity: 'warning',
+    shows: 'text',
+    forStop: { refuses: 'recurring_stalls' },
+  },
   /** Critical alerts still fire although their faults are over, because those faults may return. */
   recovered: {
     detect: outages.recovered,

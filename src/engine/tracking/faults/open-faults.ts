@@ -18,7 +18,7 @@ import { leavingServers, mayVote } from '../../questions/what-if/processes.ts'
 import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
 import { lifecycleOf } from '../../questions/servers/exits.ts'
 import { serversIn } from '../../../model/records/turns.ts'
-import { unstableServers } from './unstable.ts'
+import { unstableServers, type UnstableServer } from './unstable.ts'
 
 /** The open faults of one kind. */
 interface Blocker {
@@ -76,12 +76,26 @@ const refusingCauses = memoize((situation: GateSituation): readonly ObjectionCau
   return [...new Set(causes)]
 })
 
-function refusals({ situation, stop, running }: StopQuestion): readonly Objection[] {
-  const causes = refusingCauses(situation)
-  if (causes.length === 0) return []
-  const stopped = serversIn(stop).map(({ kind, id }) => lifecycleOf(situation, kind, id))
-  const isRepair = unstableServers(situation).some(({ kind, id }) => stopped.includes(lifecycleOf(situation, kind, id)))
-  return isRepair && running.size <= 1 ? [] : causes.map((cause) => ({ cause }))
+function refusals(question: StopQuestion): readonly Objection[] {
+  const causes = refusingCauses(question.situation)
+  return causes.length === 0 || repairsUnstableServer(question) ? [] : causes.map((cause) => ({ cause }))
+}
+
+/**
+ * Whether the stop ends one running process, which is unstable, and does not rely on another unstable server. Such a
+ * restart is often the repair.
+ */
+function repairsUnstableServer(question: StopQuestion): boolean {
+  const { situation, stop } = question
+  const stopped = new Set(serversIn(stop).map(({ kind, id }) => lifecycleOf(situation, kind, id)))
+  const running = [...stopped].filter((lifecycle) => lifecycle?.outage?.hasExited !== true)
+  const unstable = unstableServers(situation)
+  const others = unstable.filter(({ kind, id }) => !running.includes(lifecycleOf(situation, kind, id)))
+  const isNeeded = ({ kind, id }: UnstableServer): boolean =>
+    kind === 'broker'
+      ? reliesOn(question, Number(id))
+      : (kind === 'zookeeper' ? stop.zookeepers : stop.controllers).size > 0
+  return running.length === 1 && others.length < unstable.length && !others.some(isNeeded)
 }
 
 /**

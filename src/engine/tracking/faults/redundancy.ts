@@ -12,19 +12,15 @@ import {
 import { isUnstable } from '../../questions/quorum/instability.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import { present, type FaultContext, type Detection } from './fault.ts'
-import { minLoopFailures } from '../failovers/failure-runs.ts'
+import { crashLoopOf } from '../../questions/servers/unstable.ts'
 import { isQuorumNeeded } from '../../questions/migration/phase.ts'
 import { isEmptyStop } from '../../questions/what-if/processes.ts'
-import type { FailureRun } from '../../records/failovers.ts'
+import type { FailureRun } from '../../subjects/episodes/failure-runs.ts'
 
 type Facts = Pick<Situation, 'view' | 'history' | 'judgement'>
 type OfQuorum = Detection<QuorumKind>
 
 const ofQuorum = (kind: QuorumKind): OfQuorum => ({ subject: { kind }, holds: true, detail: kind })
-
-export function crashLoopOf({ failovers }: Situation, id: number): FailureRun | undefined {
-  return failovers?.runs.find(({ broker, failures }) => broker === id && failures >= minLoopFailures)
-}
 
 /**
  * The brokers that are in a crash loop. Brokers that are up without one are listed with `holds: false`, which is the

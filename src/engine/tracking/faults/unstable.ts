@@ -1,20 +1,20 @@
-/** The servers whose episodes add up to a recurring fault (subjects/episodes/). */
+/** The servers, and the stalls of writes, whose episodes add up to a recurring fault (subjects/episodes/). */
 import { parseAddressText } from '../../../model/helpers/address.ts'
-import { episodesOf } from '../../questions/servers/unstable.ts'
+import { crashLoopOf, episodesOf } from '../../questions/servers/unstable.ts'
 import type { Situation } from '../../situation.ts'
-import { quietMs } from '../../subjects/episodes/recurrence.ts'
-import type { Instability } from '../../subjects/episodes/server-episodes.ts'
+import { quietMs, recurrenceOf, type Recurrence } from '../../subjects/episodes/recurrence.ts'
+import { instabilityOf, pauseRule, type Instability } from '../../subjects/episodes/server-episodes.ts'
+import { maxStandstillMs } from '../../subjects/partitions/stalls.ts'
 import type { ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
-import type { Detection, FaultSubject } from './fault.ts'
-import { crashLoopOf } from './redundancy.ts'
+import { presentWith, type Detection, type FaultSubject } from './fault.ts'
 
 export interface UnstableServer extends Pick<ServerLifecycle, 'kind' | 'id'>, Instability {}
 
 type Unstable = Detection<UnstableServer | undefined>
 
 /**
- * Lists a stable server with `holds: false`, which is the evidence that ends its alert. That needs a server that
- * responds, and a process that has watched for longer than the gaps between episodes are.
+ * Whether one server is unstable. `holds: false` resolves its alert, so it needs evidence: the server's state is known,
+ * and this process has run for long enough to have seen the next episode. Otherwise `holds` is undefined.
  */
 function detectionOf(situation: Situation, lifecycle: ServerLifecycle, subject: FaultSubject): Unstable {
   const { kind, id, state } = lifecycle
@@ -24,7 +24,7 @@ function detectionOf(situation: Situation, lifecycle: ServerLifecycle, subject: 
   return { subject, holds: isWatched ? false : undefined, allowsStops: true, detail: undefined }
 }
 
-/** A broker that exits in a crash loop is left to that finding, which lasts longer. */
+/** The unstable brokers. If a broker's exits are also a crash loop, only `broker_crash_loop` reports them. */
 export function brokerUnstable(situation: Situation): readonly Unstable[] {
   return [...situation.history.lives.values()]
     .filter(({ kind }) => kind === 'broker')
@@ -36,22 +36,24 @@ export function brokerUnstable(situation: Situation): readonly Unstable[] {
     })
 }
 
-/** A voter on the host of an unstable broker raises no alert of its own, because one fault of the host explains both. */
+/**
+ * The unstable controllers and ZooKeeper servers. One that shares its host with an unstable broker is shown, but its
+ * alert never fires (`waitMs`), because one fault of the host explains both, and the broker's alert reports it.
+ */
 export function voterUnstable(situation: Situation): readonly Unstable[] {
   const { history, judgement } = situation
-  const sharesFault = (address: string): boolean =>
-    [...judgement.brokers].some(
-      ([id, broker]) =>
-        episodesOf(situation, { kind: 'broker', id: String(id) }).instability !== undefined &&
-        broker.address?.host === parseAddressText(address).host,
-    )
+  const sharesFault = ({ id: address, until }: UnstableServer): boolean =>
+    [...judgement.brokers].some(([id, broker]) => {
+      if (!address.includes(':') || broker.address?.host !== parseAddressText(address).host) return false
+      // The broker's last episode may have ended before the voter's, so also judge it as of the voter's last episode.
+      const { episodes, instability } = episodesOf(situation, { kind: 'broker', id: String(id) })
+      return (instability ?? instabilityOf(episodes, undefined, until)) !== undefined
+    })
   return [...history.lives.values()]
     .filter(({ kind }) => kind !== 'broker')
     .map((voter) => {
       const found = detectionOf(situation, voter, { address: voter.id })
-      return found.holds === true && voter.id.includes(':') && sharesFault(voter.id)
-        ? { ...found, waitMs: Infinity }
-        : found
+      return found.detail !== undefined && sharesFault(found.detail) ? { ...found, waitMs: Infinity } : found
     })
 }
 
@@ -62,6 +64,26 @@ export function unstableServers(situation: Situation): readonly UnstableServer[]
   )
 }
 
+/** The recent stalls of writes, if they add up to a recurring fault. Writes had waited before each stall was detected. */
+export function recurringStallsOf({ conditions, at }: Situation): Recurrence | undefined {
+  const { periods = [] } = conditions.find(({ condition }) => condition === 'writes_stalled') ?? {}
+  const waits = periods.map(({ from, until }) => ({ from: from - maxStandstillMs, until }))
+  return recurrenceOf(waits, pauseRule, at.mono)
+}
+
+/**
+ * Holds between recurring stalls that no unstable server explains. A link that loses packets stalls single partitions,
+ * and often too briefly to show which of its ends is at fault.
+ */
+export function stallsRecurring(situation: Situation): readonly Detection<Recurrence>[] {
+  const isStalled = situation.conditions.some(
+    ({ condition, holds }) => condition === 'writes_stalled' && holds === true,
+  )
+  const recurrence = isStalled ? undefined : recurringStallsOf(situation)
+  return presentWith(recurrence !== undefined && unstableServers(situation).length === 0 ? recurrence : undefined)
+}
+
+/** Whether the exporter no longer knows the server with this address, which resolves its alert. */
 export function isRemovedVoter({ history, judgement }: Situation, { address }: FaultSubject): boolean {
   return judgement.hasMetadata && ![...history.lives.values()].some(({ id }) => id === address)
 }

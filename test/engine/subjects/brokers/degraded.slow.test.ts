@@ -308,6 +308,21 @@ describe('ISR flapping', () => {
     expect(cluster.run(20).named).toEqual({})
   })
 
+  it('does not revive an ended flap when the follower joins another ISR, but does at its next drop', () => {
+    const cluster = new ReplicatingCluster('123 132 231 213 312 321 123 213')
+    const added = cluster.partitions.slice(-2)
+    cluster.admitsToIsr = (follower, _, index) => follower !== 3 || index < 6
+    for (const { isr } of added) isr.delete(3)
+    cluster.run(2).store.pass(600_000)
+    for (let i = 0; i < 3; i++) cluster.run(2).block('3<1 3<2').run(36).block('').run(2)
+    expect(cluster.named).toEqual({ 3: 'isr_flapping' })
+    cluster.store.pass(130_000)
+    cluster.admitsToIsr = () => true
+    expect(cluster.run(6).named).toEqual({})
+    expect(added.map(({ isr }) => isr.has(3))).toEqual([true, true])
+    expect(cluster.block('3<1 3<2').run(36).block('').run(4).named).toEqual({ 3: 'isr_flapping' })
+  })
+
   it('names the leader, and not the followers that it keeps dropping', () => {
     const cluster = flap('1<3 2<3', 3)
     expect(cluster.degradation?.brokers.get(3)).toMatchObject({ reason: 'isr_flapping', asLeader: true })

@@ -17,7 +17,8 @@ it.each([
   ['three of 9 s', periodic(3, 9, 60), false],
   ['five of 6 s', periodic(5, 6, 20), true],
   ['seven of 3 s', periodic(7, 3, 10), true],
-  ['ten of 1.5 s', periodic(10, 1.5, 25), false],
+  ['ten of 1.5 s in 4 minutes', periodic(10, 1.5, 25), false],
+  ['six of 1.5 s in 2 minutes', periodic(6, 1.5, 20), true],
   ['three of 10 s over more than 5 minutes', periodic(3, 10, 160), false],
   ['two long ones and a slow response', episodes([0, 25], [60, 25], [90, 1.2]), false],
 ] as const)('judges %s', (_, all, isRecurring) => {
@@ -33,10 +34,9 @@ it('ends two minutes after the last episode', () => {
   expect(judged(periodic(8, 6, 20), 120, true)).toBeUndefined()
 })
 
-it('holds between episodes that are more than two minutes apart, but not after one long gap', () => {
-  expect(judged(periodic(3, 12, 142), 140, true)).toBeDefined()
-  expect(judged(periodic(3, 12, 142), 165, true)).toBeUndefined()
-  expect(judged(episodes([0, 12], [20, 12], [270, 12]), 120, true)).toBeUndefined()
+it('ends as soon if the episodes were further apart, and returns with the next one', () => {
+  expect(judged(periodic(3, 12, 142), 120, true)).toBeUndefined()
+  expect(judged(periodic(4, 12, 142))).toBeDefined()
 })
 
 it('does not flap at the threshold, and is not kept up by single slow responses', () => {

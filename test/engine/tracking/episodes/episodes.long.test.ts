@@ -4,10 +4,19 @@ import { judgeStop } from '../../../../src/answers/may-stop/may-stop.ts'
 import { answerText } from '../../../../src/answers/may-stop/stop-text.ts'
 import { findingsOf, headlineOf } from '../../../../src/answers/status/findings.ts'
 import { overviewNodes } from '../../../../src/answers/status/overview-nodes.ts'
+import { finalFindings, limitsOf } from '../../../../src/commands/check/uncertainties.ts'
 import { noServers } from '../../../../src/engine/questions/what-if/processes.ts'
-import { isFiring, nextAlerts, type Alert } from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { pagesAmong } from '../../../../src/engine/tracking/alert-lifecycle/recovery.ts'
+import {
+  isFaultOver,
+  isFiring,
+  nextAlerts,
+  type Alert,
+} from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { degradedFamilies } from '../../../../src/outputs/metrics/degraded.ts'
 import { render } from '../../../../src/outputs/metrics/render.ts'
+import { takeTurn } from '../../../../src/answers/turns/turns.ts'
+import { pod } from '../../../support/pods.ts'
 import { WatchedCluster } from '../../../answers/incidents/watched-cluster.ts'
 
 /** Follows the direct alerts, and notes the second at which each fires and resolves. */
@@ -53,6 +62,27 @@ class Alerting extends WatchedCluster {
     this.pass(3)
     this.slow = new Map()
     return this
+  }
+
+  takeTurn(id: number): this {
+    const stop = { ...noServers, brokers: new Set([id]) }
+    const request = { stop, holder: 'ops', reason: undefined, isForced: false, durationMs: 300_000 }
+    this.store.store.setTurns(takeTurn(this.store.state, request).turns)
+    return this
+  }
+
+  /** Kubernetes replaces the broker's pod. */
+  deletePod(id: number): this {
+    const place = (isTerminating: boolean): this => {
+      const pods = [pod(`kafka${id}`, { uid: `${id} ${this.seconds}`, isTerminating })]
+      const placements = [
+        { server: { kind: 'broker', id: String(id) } as const, pods, home: pods[0], deleted: undefined },
+      ]
+      this.store.store.setPods({ placements, isWatched: true, readAt: Infinity })
+      return this
+    }
+    place(true).pass(1).stop(id).pass(5)
+    return place(false).pass(15).start(id).pass(10)
   }
 
   mayStop(id: number) {
@@ -124,10 +154,71 @@ describe('a broker that keeps pausing', () => {
     expect(exposition).toContain('kafka_ha_broker_episodes_total{broker="3"} 0\n')
   })
 
+  it('is presented by a check that has seen enough, which otherwise mentions the pause', () => {
+    const checked = ({ store: { state } }: Alerting) => {
+      const observation = {
+        state,
+        zookeeperServers: [],
+        hasSparedBrokers: false,
+        withheld: new Set([]),
+        late: [],
+        refused: [],
+        isCutShort: false,
+      }
+      const kinds = finalFindings(findingsOf(state), observation).map(({ kind }) => kind)
+      return [
+        kinds.includes('broker_unstable'),
+        limitsOf(observation).some((text) => text.startsWith('Broker 2 responded late')),
+      ]
+    }
+    expect([0, 1, 7].map((times) => checked(pausing(times)))).toEqual([
+      [false, false],
+      [false, true],
+      [true, false],
+    ])
+  })
+
   it('may itself be stopped', () => {
     const cluster = pausing(7)
     expect(cluster.mayStop(2).causes).toEqual(watched().mayStop(2).causes)
     expect(cluster.mayStop(1).causes).toContain('unstable_server')
+  })
+
+  it('may not be stopped while the stop relies on a second unstable broker', () => {
+    const cluster = watched().repeat(5, (each) => {
+      each.isStalled = true
+      each.pass(7).respondSlowly([2, 3], 7_000).isStalled = false
+      each.pass(20)
+    })
+    expect(cluster.kinds).toEqual(['broker_unstable', 'broker_unstable'])
+    for (const id of [1, 2, 3]) expect(cluster.mayStop(id).causes).toContain('unstable_server')
+  })
+
+  it('may be stopped beside a second unstable broker with which it shares no partition', () => {
+    const cluster = new Alerting({ orders: { replicas: [2, 1], minIsr: 1 }, logs: { replicas: [3, 1], minIsr: 1 } })
+    cluster.pass(15).repeat(7, (each) => each.pass(17).respondSlowly([2, 3], 6_000))
+    expect(cluster.kinds.filter((kind) => kind === 'broker_unstable')).toHaveLength(2)
+    expect([1, 2].map((id) => cluster.mayStop(id).causes.includes('unstable_server'))).toEqual([true, false])
+  })
+
+  it('does not make it safe to stop another server with it', () => {
+    const stop = { ...noServers, brokers: new Set([2]), zookeepers: new Set(['zk1:2181']) }
+    expect(judgeStop(pausing(7).store.state, stop).against.map(({ cause }) => cause)).toContain('unstable_server')
+  })
+
+  it('is still unstable after a restart of the exporter, until it has been quiet', async () => {
+    const cluster = pausing(7)
+    const { summary } = headlineOf(cluster.store.state)
+    await cluster.restartExporter(() => cluster.pause(10))
+    expect(headlineOf(cluster.pass(15).store.state).summary).toBe(summary)
+    expect(cluster.mayStop(3).causes).toContain('unstable_server')
+    expect([cluster.pass(100).level, cluster.incidents.length]).toEqual(['ok', 1])
+  })
+
+  it('is forgotten if the exporter was down for longer than the warning lasts', async () => {
+    const cluster = pausing(7)
+    await cluster.restartExporter(() => cluster.pause(130))
+    expect(cluster.pass(15).kinds).toEqual([])
   })
 
   it('keeps its figures when the system clock is set', () => {
@@ -147,6 +238,16 @@ describe('a broker that keeps pausing', () => {
     expect(cluster.repeat(10, () => cluster.pauseBroker(2, 3, 10)).kinds).toEqual(['broker_unstable'])
   })
 
+  it('is reported after three long pauses, although each other broker has had a slow response', () => {
+    const cluster = watched().respondSlowly([1, 3], 1_500).pass(5)
+    expect(cluster.repeat(3, () => cluster.pauseBroker(2, 12, 30)).kinds).toEqual(['broker_unstable'])
+  })
+
+  it('is reported if only its probes are often slow, as on a link that loses packets', () => {
+    const cluster = watched().repeat(6, (each) => each.pass(12).respondSlowly([2], 1_500))
+    expect(cluster.pass(2).kinds).toEqual(['broker_unstable'])
+  })
+
   it('is reported although all brokers pause, if writes stall meanwhile', () => {
     const cluster = watched().repeat(5, (each) => {
       each.isStalled = true
@@ -163,7 +264,15 @@ describe('nothing warns after', () => {
     ['one pause', (cluster) => cluster.pauseBroker(2, 15, 40)],
     ['two pauses in five minutes', (cluster) => cluster.repeat(2, () => cluster.pauseBroker(2, 17, 100))],
     ['three pauses, of three brokers', (cluster) => [1, 2, 3].map((id) => cluster.pauseBroker(id, 15, 40))],
+    [
+      'three rolling restarts with turns',
+      (cluster) => cluster.repeat(3, () => [1, 2, 3].map((id) => cluster.takeTurn(id).restart(id))),
+    ],
     ['two clean restarts of each broker', (cluster) => [1, 2, 3, 1, 2, 3].map((id) => cluster.restart(id))],
+    [
+      'three rolling updates by a Kubernetes operator',
+      (cluster) => cluster.repeat(3, () => [1, 2, 3].map((id) => cluster.deletePod(id))),
+    ],
     [
       'slow responses of all brokers alike, as with a starved exporter',
       (cluster) => cluster.repeat(15, () => cluster.pass(15).respondSlowly([1, 2, 3], 4_000)),
@@ -184,6 +293,13 @@ describe('nothing warns after', () => {
   })
 })
 
+it("an overload of the exporter's own link makes no broker unstable, although one broker's episodes have merged", () => {
+  const cluster = watched().repeat(8, (each) => {
+    each.respondSlowly([1], 2_500).respondSlowly([1], 2_700).respondSlowly([1, 2, 3], 3_500)
+  })
+  expect(cluster.changes.map(([, change]) => change)).not.toContain('KafkaBrokerUnstable fires')
+})
+
 it('an overload is one episode, and has only its own warning', () => {
   const cluster = watched().repeat(12, (each) => each.respondSlowly([2], 2_500).respondSlowly([2], 2_700).pass(4))
   expect(cluster.pass(15).changes.map(([, change]) => change)).toEqual(['KafkaBrokerDegraded fires'])
@@ -194,14 +310,32 @@ describe('a hang that only the exporter saw', () => {
   const hangs = (cluster: Alerting): Alerting => cluster.hang(2, 3).pass(6).resume(2).pass(20)
   const impactOf = (cluster: Alerting) => cluster.incidents.map(({ kind, impactMs }) => [kind, impactMs > 0])
 
-  it('is no outage if its probes of the other brokers were late too', () => {
-    const cluster = hangs(watched().respondSlowly([1], 1_500).respondSlowly([3], 1_500).pass(5))
-    expect(impactOf(cluster)).toEqual([['unconfirmed', false]])
+  const lateProbes = (cluster: Alerting): Alerting =>
+    cluster.pass(3).respondSlowly([1], 1_500).pass(3).respondSlowly([3], 1_500)
+
+  it('is no outage if its probes of the other brokers were late again and again', () => {
+    expect(impactOf(hangs(watched().repeat(2, lateProbes).pass(5)))).toEqual([['unconfirmed', false]])
   })
 
-  it('is an outage otherwise', () => {
-    expect(impactOf(hangs(watched().respondSlowly([1], 1_500).pass(5)))).toEqual([['outage', true]])
+  it('is no outage if most of that packet loss shows only afterwards', () => {
+    const cluster = watched().respondSlowly([1], 1_500).pass(5).hang(2, 3).pass(11).resume(2)
+    expect(impactOf(cluster.repeat(2, lateProbes).pass(20))).toEqual([['unconfirmed', false]])
   })
+
+  it.each<readonly [string, (cluster: Alerting) => Alerting]>([
+    ['no other probe was late', (cluster) => cluster],
+    ['one probe of each other broker was late', lateProbes],
+  ])('is an outage if %s', (_, before) => {
+    const cluster = hangs(before(watched()).pass(5)).pass(20)
+    expect(impactOf(cluster)).toEqual([['outage', true]])
+    expect(cluster.store.state.failovers.records).toMatchObject([{ isConfirmed: true }])
+    expect(cluster.incidents[0]?.until).toBeDefined()
+  })
+})
+
+it('says once that the same two brokers failed again', () => {
+  const cluster = watched().repeat(2, (each) => each.kill(2).kill(3).pass(20).start(2, 3).pass(20))
+  expect(cluster.incidents.map(({ title }) => title)).toEqual(['Brokers 2 and 3 crashed 2 times'])
 })
 
 describe('clean restarts without a turn', () => {
@@ -217,9 +351,49 @@ describe('clean restarts without a turn', () => {
     expect(cluster.pass(125).level).toBe('ok')
   })
 
-  it('keep one warning if they are four minutes apart', () => {
-    const cluster = watched().repeat(6, (each) => each.restart(2).pass(210))
-    expect(cluster.changes.map(([, change]) => change)).toEqual(['KafkaBrokerUnstable fires'])
+  it('are a loop if Kubernetes keeps replacing one pod alone', () => {
+    expect(watched().repeat(3, (each) => each.deletePod(2)).kinds).toEqual(['broker_unstable'])
+  })
+
+  it('share a failover record only once they are a loop', () => {
+    const cluster = watched().restart(2).restart(2)
+    const counts = () => cluster.store.state.failovers.records.map(({ members }) => members[0]?.losses)
+    expect(counts()).toEqual([1, 1])
+    cluster.restart(2)
+    expect(counts()).toEqual([3])
+  })
+
+  it('warn for at most 3 minutes after the last one, also if they were four minutes apart', () => {
+    const cluster = watched().repeat(2, (each) => each.restart(2).pass(210))
+    expect([cluster.restart(2).pass(100).kinds, cluster.changes.length]).toEqual([['broker_unstable'], 1])
+    expect(cluster.pass(70).changes.at(-1)?.[1]).toBe('KafkaBrokerUnstable resolves')
+    expect([cluster.level, cluster.pass(40).restart(2).incidents.length]).toEqual(['ok', 1])
+  })
+})
+
+describe('writes that keep stalling, with no server to blame', () => {
+  const stalls = (lengths: readonly number[]): Alerting => {
+    const cluster = watched()
+    for (const seconds of lengths) {
+      cluster.isStalled = true
+      cluster.pass(seconds).isStalled = false
+      cluster.pass(25)
+    }
+    return cluster
+  }
+
+  it('keep the status from OK and refuse a stop between the stalls, and are one incident', () => {
+    const cluster = stalls([12, 12, 12])
+    expect(headlineOf(cluster.store.state).summary).toMatch(
+      /^Serving now, but writes with acks=all have stalled 3 times/,
+    )
+    expect(cluster.mayStop(3).text).toMatch(/^Not yet: .*have stalled 3 times/)
+    expect(cluster.incidents).toHaveLength(1)
+    expect([cluster.pass(100).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
+  })
+
+  it.each([[[17, 17]], [[5, 5, 5]]])('are over at once after stalls of %j s', (lengths) => {
+    expect(stalls(lengths).kinds).toEqual([])
   })
 })
 
@@ -238,6 +412,16 @@ describe('a critical alert that outlasts its fault', () => {
     })
     expect(cluster.mayStop(3).text).toMatch(/^Not yet: .*only just recovered/)
     expect([cluster.pass(75).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
+  })
+
+  it('has not recovered if it is inherited, and a part of its condition is unknown', () => {
+    const page = { name: 'KafkaPartitionsLeaderless', labels: {}, startsAt: 0 } as const
+    const condition = { ...page, holds: false, isPartlyUnknown: true }
+    const isOver = (isInherited: boolean) => isFaultOver({ ...page, isInherited }, condition, watched().store.state)
+    expect([isOver(false), isOver(true)]).toEqual([true, false])
+    expect(pagesAmong([page, { ...page, isInherited: true }])).toEqual([
+      { name: page.name, labels: {}, isInherited: true },
+    ])
   })
 
   it('leaves the answer to the premises while another fault pages', () => {

@@ -1,6 +1,7 @@
 /** A broker stops cleanly, and its starts then fail. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { failureRunsOf } from '../../../../src/engine/questions/servers/unstable.ts'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { watchedCluster, type WatchedCluster } from '../../../answers/incidents/watched-cluster.ts'
@@ -30,7 +31,7 @@ it.each([
   ['both', (cluster: WatchedCluster) => logsError(opensPortBriefly(cluster)), 'Found directory /data/lost+found'],
 ])('each failed start counts once and is no maintenance, as shown by %s', (_, fail, message) => {
   const cluster = fail(fail(fail(stopped())))
-  expect(cluster.store.state.failovers.runs).toMatchObject([{ broker: 3, failures: 3 }])
+  expect(failureRunsOf(cluster.store.state)).toMatchObject([{ broker: 3, failures: 3 }])
   expect(cluster.incidents).toMatchObject([
     { kind: 'reduced_redundancy', servers: [{ causeText: `stopped cleanly and could not start: ${message}` }] },
   ])
@@ -65,15 +66,15 @@ it('without a logged error, the first step is to check the broker, until a start
 
 it('a restart of the exporter does not count a failed start again', async () => {
   const cluster = await logsError(stopped()).restartExporter(() => undefined)
-  expect(cluster.pass(5).store.state.failovers.runs).toMatchObject([{ failures: 1 }])
+  expect(failureRunsOf(cluster.pass(5).store.state)).toMatchObject([{ failures: 1 }])
 })
 
 it('NodeExists counts as a failed start only once the old session has ended', () => {
   const cluster = watchedCluster().kill(3).pass(4)
   logsError(logsError(cluster, nodeExists), nodeExists).pass(10)
-  expect(cluster.store.state.failovers.runs).toMatchObject([{ failures: 1 }])
+  expect(failureRunsOf(cluster.store.state)).toMatchObject([{ failures: 1 }])
   expect(JSON.stringify(cluster.incidents)).not.toContain('could not start')
-  expect(logsError(cluster, nodeExists).store.state.failovers.runs).toMatchObject([{ failures: 2 }])
+  expect(failureRunsOf(logsError(cluster, nodeExists).store.state)).toMatchObject([{ failures: 2 }])
 })
 
 it('another process is suspected only if the old session does not explain NodeExists', () => {
@@ -85,7 +86,7 @@ it('another process is suspected only if the old session does not explain NodeEx
 })
 
 it('a proxy that accepts and then closes connections shows no failed start', () => {
-  expect(stopped().kill(3, 'hung').pass(3).kill(3, 'closed').pass(1).store.state.failovers.runs).toEqual([])
+  expect(failureRunsOf(stopped().kill(3, 'hung').pass(3).kill(3, 'closed').pass(1).store.state)).toEqual([])
 })
 
 it.each([-3_600_000, 3_600_000])("a log's clock that is %d ms behind changes nothing", (behindMs) => {

@@ -1,5 +1,6 @@
 /** One lifecycle record decides a server's state for all outputs, so each case is checked through the outputs. */
 import { describe, expect, it } from 'vitest'
+import { failureRunsOf } from '../../../../src/engine/questions/servers/unstable.ts'
 import { restoreTurn, savedTurn, saveTurn } from '../../../../src/answers/turns/saved-turns.ts'
 import { exitOfServer, lifecycleOf } from '../../../../src/engine/questions/servers/exits.ts'
 import type { LogEvent } from '../../../../src/model/facts/log-event.ts'
@@ -86,8 +87,8 @@ describe.each(['zookeeper', 'kraft'] as const)('a failed start with %s', (mode) 
     ['a damaged checkpoint file is disproved', damagedCheckpoint, []],
     ['too little memory is not disproved', failure('java.lang.OutOfMemoryError: Java heap space'), [{ failures: 4 }]],
   ])('%s by a start that succeeds', (_, line, runs) => {
-    expect(failing(line).state.failovers.runs).toMatchObject([{ failures: 4 }])
-    expect(failing(line).poll(5_000).poll().state.failovers.runs).toMatchObject(runs)
+    expect(failureRunsOf(failing(line).state)).toMatchObject([{ failures: 4 }])
+    expect(failureRunsOf(failing(line).poll(5_000).poll().state)).toMatchObject(runs)
   })
 
   it('whose cause may persist stays in the advice after the next start', () => {
@@ -223,7 +224,7 @@ it.each(['hung', 'refused'] as const)('a signal still blocks other stops after a
 it('starts that died without a log line still count as failures after a start succeeds', () => {
   const cluster = running().poll(500, stopped)
   for (let i = 0; i < 3; i++) cluster.poll(5_000, attempting).poll(500, stopped)
-  expect(cluster.poll(5_000).poll().state.failovers.runs).toMatchObject([{ failures: 3 }])
+  expect(failureRunsOf(cluster.poll(5_000).poll().state)).toMatchObject([{ failures: 3 }])
 })
 
 it('a broker that keeps responding long after its leadership handover counts as stopped cleanly', () => {

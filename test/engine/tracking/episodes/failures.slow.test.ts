@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { failureRunsOf } from '../../../../src/engine/questions/servers/unstable.ts'
 import { headlineOf } from '../../../../src/answers/status/findings.ts'
 import { watchedCluster, type WatchedCluster } from '../../../answers/incidents/watched-cluster.ts'
 import { outcome } from '../../../../testbed/scenes/stops.ts'
@@ -27,5 +28,5 @@ it('counts neither clean restarts nor a link that fails only for the exporter', 
     cluster.hidden = hidden
     cluster.pass(10)
   }
-  expect(cluster.store.state.failovers.runs).toEqual([])
+  expect(failureRunsOf(cluster.store.state)).toEqual([])
 })
