@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { ruleLinksOf } from '../outputs/alerts/links.ts'
+import { alertTextOf } from '../outputs/alerts/alert-text.ts'
 import { AlertsForRules } from '../outputs/alerts/for-rules.ts'
 import { AlertSender } from '../outputs/alerts/sender.ts'
 import { RunningSources, type RunningSourcesDeps } from './running-sources.ts'
@@ -289,6 +290,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     contain('incidents', () => incidents.tick(alerts !== undefined))
     contain('alerts', () => (sending = alerts?.tick(store.state)))
     contain('alerts', () => forRules.tick(store.state))
+    contain('incidents', () => incidents.noteDecisions(forRules.latest, (...of) => alertTextOf(...of).text))
     contain('verdicts', () => store.setFiringAlerts([...forRules.held.firing, ...(alerts?.openAlerts ?? [])]))
     return Promise.allSettled([sending])
   }

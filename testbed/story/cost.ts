@@ -68,7 +68,7 @@ export function checkExtents(told: Told, impactSentence: string, { possible }: S
   const failures = possible.filter((each) => overlaps(each, told)).map((each) => widened(each, TOLERANCE_MS))
   const text = `${told.worst?.text ?? ''}. ${impactSentence}`
   const claims = [
-    /(?<least>[\d,]+)(?: to [\d,]+)? (?:partitions? (?:offline|without writes)|of them) for (?<duration>(?:at least |[\d.]+ (?:min|s) ?)+)/g,
+    /(?<least>[\d,]+)(?: to [\d,]+)? (?:partitions? (?:offline|without writes)|of them|partitions(?= for [^,]* of that time)) for (?<duration>(?:at least |[\d.]+ (?:min|s) ?)+)/g,
     /Clients [a-z ]+ for (?<duration>[^:]+): (?:up to )?(?<least>[\d,]+) [^;]*acks=all(?! for)/g,
     /\((?<least>1) partition\)(?: took no writes with acks=all)? for (?<duration>(?:at least |[\d.]+ (?:min|s) ?)+)/g,
   ].flatMap((pattern) => [...text.matchAll(pattern)])

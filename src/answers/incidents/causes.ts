@@ -29,13 +29,19 @@ export interface CauseAnalysis {
 const slowPollMs = sources.disks.pace.calmMs + sources.disks.pace.deadlineMs
 
 export const diagnose = memoize((record: RecordFacts): CauseAnalysis => {
-  const candidates = candidateCausesOf(record)
+  const candidates = withoutVagueThrottle(candidateCausesOf(record))
   const faults = unlessAll(candidates, (candidate) =>
     candidates.some((other) => symptomRuleOf(candidate, other) !== undefined),
   )
   const roots = unlessAll(faults, (fault) => bystanderRuleOf(fault, faults, record) !== undefined)
   return { candidates, roots, unexplainedFrom: unexplainedFrom(roots[0], record) }
 })
+
+/** Once a throttle is known to have stalled writes, the replicas that were out of sync under it are no second cause. */
+function withoutVagueThrottle(candidates: readonly CandidateCause[]): readonly CandidateCause[] {
+  const isBlamed = candidates.some(({ kind }) => kind === 'throttle_stall')
+  return isBlamed ? candidates.filter(({ kind }) => kind !== 'throttled') : candidates
+}
 
 /**
  * Filters the candidates, but keeps all of them if none would remain: naming what was seen is better than naming no

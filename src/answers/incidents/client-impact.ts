@@ -5,7 +5,7 @@
  * groups are visited only when the affected set changes.
  */
 import { offsetsTopic } from '../../model/facts/groups.ts'
-import type { Event, TopicImpact } from '../../model/records/incident.ts'
+import type { Event, OfflinePartitions, TopicImpact } from '../../model/records/incident.ts'
 import type { QuorumEvent } from '../../engine/tracking/failovers/quorum-events.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { quorumEventText } from './events.ts'
@@ -18,6 +18,7 @@ import {
   longestRuns,
   maxItems,
   ofClients,
+  unionOfOffline,
   worstStates,
   type ImpactPeriods,
   type ImpactRecord,
@@ -57,6 +58,8 @@ export interface Total {
   readonly from?: number | undefined
   /** The last moment that `ms` includes. */
   readonly until: number
+  /** Only for the time without reads. */
+  readonly offline?: OfflinePartitions | undefined
 }
 
 export interface SavedDurations {
@@ -74,6 +77,7 @@ export interface SavedImpact extends ImpactPeriods {
   /** Blocked groups may be missing, because the groups were unknown while `__consumer_offsets` took no writes. */
   readonly mayHaveMissedGroups?: boolean | undefined
   readonly lackedOffsetsReplica?: true | undefined
+  readonly allUnwritableMs?: number | undefined
   readonly latestRuns: readonly ImpactRun[]
   readonly longestRuns: readonly ImpactRun[]
   readonly events: readonly Event[]
@@ -178,6 +182,18 @@ class Durations {
     return { from: earliest, until }
   }
 
+  /** Adds the partitions that are offline now to the totals of their topics. */
+  addOffline(offlineOf: NonNullable<ImpactSample['offlineOf']>): void {
+    for (const name of this.#current.keys()) {
+      const total = this.#totals.get(name)
+      if (total !== undefined) total.offline = unionOfOffline(total.offline, offlineOf(name))
+    }
+  }
+
+  offlineOf(name: string): OfflinePartitions | undefined {
+    return this.msOf(name) > 0 ? this.#totals.get(name)?.offline : undefined
+  }
+
   /** Stops counting at the last observation. */
   interrupt(): void {
     this.#flush()
@@ -238,6 +254,7 @@ export class ClientImpact {
   #areGroupsKnown: boolean
   #mayHaveMissedGroups: boolean
   #lackedOffsetsReplica: true | undefined
+  #allUnwritableMs: number | undefined
   #span: Period | undefined
   /** The periods and intervals so far. `periods` lacks the latest runs, whose ends may still be corrected. */
   #earlier: ImpactPeriods
@@ -255,6 +272,7 @@ export class ClientImpact {
     this.#areGroupsKnown = saved?.areGroupsKnown ?? false
     this.#mayHaveMissedGroups = saved?.mayHaveMissedGroups ?? false
     this.#lackedOffsetsReplica = saved?.lackedOffsetsReplica
+    this.#allUnwritableMs = saved?.allUnwritableMs
     this.#span = saved?.span
     this.#latestRuns = saved?.latestRuns ?? []
     this.#longestRuns = saved?.longestRuns ?? []
@@ -289,6 +307,13 @@ export class ClientImpact {
       unwritable: this.#unwritable.observe(sample.unwritable, at, timing, timing.closed?.unwritable),
       unreadable: this.#unreadable.observe(sample.unreadable, at, timing),
       stalled_groups: this.#groups.observe(sample.groups ?? nothingAffected, at, timing, timing.closed?.groups),
+    }
+    if (sample.offlineOf !== undefined && sample.unreadable !== this.#last?.unreadable)
+      this.#unreadable.addOffline(sample.offlineOf)
+    if (this.#last?.isAllUnwritable === true) {
+      // The ledger can date the recovery before this sample.
+      const until = Math.max(this.#last.at, Math.min(at, changes.unwritable.until))
+      this.#allUnwritableMs = (this.#allUnwritableMs ?? 0) + until - this.#last.at
     }
     this.#areGroupsKnown ||= sample.groups !== undefined
     this.#mayHaveMissedGroups ||= sample.groups === undefined && sample.unwritable.has(offsetsTopic)
@@ -334,6 +359,7 @@ export class ClientImpact {
           unwritableMs: ms,
           unreadableMs: this.#unreadable.msOf(name),
           partitions,
+          offline: this.#unreadable.offlineOf(name),
         }
       })
     const groups = this.#groups.longest(maxItems.groups).map(({ name, ms }) => ({ group: name, stalledMs: ms }))
@@ -344,6 +370,7 @@ export class ClientImpact {
       groups: groups.length > 0 || (this.#areGroupsKnown && !this.#mayHaveMissedGroups) ? groups : undefined,
       moreGroups: this.#groups.count - groups.length,
       lackedOffsetsReplica: this.#lackedOffsetsReplica,
+      allUnwritableMs: this.#allUnwritableMs,
       runs: this.runs,
       ...this.#earlier,
       periods: periodsOf(this.#latestRuns, this.#earlier.periods),
@@ -361,6 +388,7 @@ export class ClientImpact {
       areGroupsKnown: this.#areGroupsKnown,
       mayHaveMissedGroups: this.#mayHaveMissedGroups,
       lackedOffsetsReplica: this.#lackedOffsetsReplica,
+      allUnwritableMs: this.#allUnwritableMs,
       latestRuns: this.#latestRuns,
       longestRuns: this.#longestRuns,
       events: this.#events,

@@ -48,6 +48,7 @@ import {
   mayHaveBeenKilled,
   type CandidateCause,
 } from './candidate-causes.ts'
+import { warningsBefore } from './warnings.ts'
 import { worstRun, worstText } from './worst.ts'
 import { isOfInstability } from './origins.ts'
 
@@ -123,6 +124,9 @@ export function describeIncident(
     ].sort((a, b) => a.at - b.at),
     advice: adviceOf(record),
     alerts,
+    // The start can have moved back since the warnings were recorded.
+    warnings: warningsBefore(record.warnings ?? [], from),
+    allUnwritableMs: (impact.allUnwritableMs ?? 0) >= minImpactMs ? impact.allUnwritableMs : undefined,
     gaps: gaps.map(spanOf),
     lanes,
     notes: [...notesOf(record), ...(story.impactMs > 0 ? uncountedImpactOf(record) : [])],

@@ -143,7 +143,7 @@ export class IncidentDraft {
     this.#unconfirmed = doubt
   }
 
-  static open(start: Pick<DraftFacts, 'id' | 'from' | 'isStartSeen' | 'gaps' | 'notes'>): IncidentDraft {
+  static open(start: Pick<DraftFacts, 'id' | 'from' | 'isStartSeen' | 'gaps' | 'notes' | 'warnings'>): IncidentDraft {
     const lists = { losses: [], degraded: [], advice: [], alerts: [], unconfirmed: [] }
     const dataLoss = { ...noDataLossRecord, check: start.isStartSeen ? 'passed' : 'start_not_seen' } as const
     const flags = { wasOverdue: false, isListed: false }
@@ -329,6 +329,7 @@ export class IncidentDraft {
       dataLoss: { ...dataLoss, check: worseCheck(dataLoss.check, lossCheck) },
       advice,
       alerts,
+      warnings: this.#facts.warnings,
       gaps,
       unconfirmed: unconfirmedFailure
         ? [...unconfirmed, { from: Math.max(from, unconfirmedFailure.from), until: until ?? now }]

@@ -33,9 +33,15 @@ export function within(stretches: readonly ImpactRun[], { from, until }: Period)
     .filter((run) => lengthOf(run) > 0)
 }
 
-/** How long the peak lasted, such as ` (8 of them for 16 s)`. Empty if the intervals say no more than the extent. */
-export function peakText({ min, max }: Extent, stretches: readonly ImpactRun[]): string {
+/** The peak of an extent, and how long it lasted. undefined if the intervals say no more than the extent. */
+export function peakOf({ min, max }: Extent, stretches: readonly ImpactRun[]): (Extent & { ms: number }) | undefined {
   const peaks = stretches.filter((run) => run.max === max && run.min > min)
   const isWhole = peaks.length > 0 && peaks.length === stretches.filter((run) => run.max >= max).length
-  return isWhole ? ` (${extentText(rangeOf(peaks), thousands)} of them for ${elapsedText(totalOf(peaks))})` : ''
+  return isWhole ? { ...rangeOf(peaks), ms: totalOf(peaks) } : undefined
+}
+
+/** The peak as ` (8 of them for 16 s)`, or empty. */
+export function peakText(extent: Extent, stretches: readonly ImpactRun[]): string {
+  const peak = peakOf(extent, stretches)
+  return peak === undefined ? '' : ` (${extentText(peak, thousands)} of them for ${elapsedText(peak.ms)})`
 }

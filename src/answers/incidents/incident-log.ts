@@ -4,6 +4,7 @@ import type { UndeliveredReason } from '../../model/records/incident.ts'
 import { briefAdviceOf } from '../advice/full-advice.ts'
 import { shiftAlerts } from '../../engine/tracking/alert-lifecycle/time-shift.ts'
 import { alertEventOf, nextAlerts, type Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
+import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import { IncidentRecorder } from './recorder.ts'
 import { ClockFollower } from '../../model/time/time-shift.ts'
 import type { State, Store } from '../../engine/store.ts'
@@ -25,6 +26,7 @@ export class IncidentLog {
   #steps = ''
   #dueAlerts: readonly Alert[] = []
   #alertsJudgedAt = -Infinity
+  #decided: Decisions['alerts'] | undefined
 
   constructor(store: Store) {
     this.#store = store
@@ -45,6 +47,15 @@ export class IncidentLog {
     const event = alertEventOf(alert, isDelivered)
     if (event === undefined || alert.startsAt === undefined) return
     this.recorder.noteAlert({ ...event, ...(undeliveredReason && { undeliveredReason }) }, alert.startsAt)
+  }
+
+  /** Call after the alerts may have been decided anew. `textOf` returns what an alert says. */
+  noteDecisions({ alerts }: Decisions, textOf: (alert: Alert, state: State) => string): void {
+    if (alerts === this.#decided) return
+    this.#decided = alerts
+    const { state } = this.#store
+    const all = [...alerts.any, ...alerts.all]
+    this.recorder.noteWarnings({ now: state.at.wall, alerts: all, textOf: (alert) => textOf(alert, state) })
   }
 
   /** The id of the incident in which this alert fired. */

@@ -2,7 +2,7 @@
  * What each kind of fault means for an incident: whether it can be the origin, how it is found, and how a report words
  * it. The names of the origins are in the state file and in the JSON, so they never change.
  */
-import { brokers } from '../../model/text/text.ts'
+import { brokers, bytesText, list, truncate } from '../../model/text/text.ts'
 import { areCertificatesRead } from '../../engine/tracking/faults/certificates.ts'
 import { wouldShowStuckReplicas } from '../../engine/tracking/fault-ends.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
@@ -15,6 +15,7 @@ import {
   type CertificateVerdict,
 } from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
+import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { workedAgain, type CauseTraits } from './cause-traits.ts'
 import { unstableServers, type UnstableServer } from '../../engine/tracking/faults/unstable.ts'
@@ -67,6 +68,18 @@ function offlineDirs(situation: Situation, isFull: boolean): readonly FaultOccur
   return faultsOf(situation, ['log_dir_offline', 'replicas_offline'])
     .filter(({ detail }) => (detail.state === 'full') === isFull)
     .map(({ detail }) => ({ brokers: [detail.broker], subject: detail.path }))
+}
+
+/** The throttle that the status blames for stalled writes. The subject has its topics and its lowest rate. */
+function stallingThrottle(situation: Situation): readonly Partial<FaultOccurrence>[] {
+  const throttle = situation.judgement.degradation?.throttle
+  if (throttle === undefined) return []
+  const { isThrottled, lastedMs } = stallCauses(situation)
+  if (!isThrottled) return []
+  const rates = [...throttle.brokers.values()].filter((rate) => rate !== undefined)
+  const topics = list(throttle.topics.map((topic) => truncate(topic, 40)))
+  const subject = rates.length === 0 ? topics : `${topics} at ${bytesText(Math.min(...rates))}/s`
+  return [{ subject, since: situation.at.wall - lastedMs }]
 }
 
 function rejected(test: (verdict: CertificateVerdict) => boolean): OriginRow['find'] {
@@ -251,6 +264,14 @@ const asCause = {
       // broken link or disk.
       began: () => 'replicas were out of sync under a replication throttle (cause not known)',
       ended: () => 'no throttled replica was out of sync any more',
+    },
+    {
+      kind: 'throttle_stall',
+      evidence: 'diagnosis',
+      find: stallingThrottle,
+      isChecked: ({ judgement }) => judgement.stalls !== undefined,
+      began: (_, { subject }) => `a replication throttle${inBrackets(subject)} held back in-sync replicas`,
+      ended: () => 'writes no longer waited for throttled replicas',
     },
   ],
   certificate_expired: [

@@ -59,7 +59,16 @@ export class OverlappingUnconfirmedFailure {
       unreadable: unreadable.count,
       stalled_groups: groups?.size ?? 0,
     }
-    const limited = { ...sample, unwritable: unwritable.open, unreadable: unreadable.open, groups, counts }
+    const limited = {
+      ...sample,
+      unwritable: unwritable.open,
+      unreadable: unreadable.open,
+      // The sample's partitions include those of the unconfirmed failure, unless the numbers are the same.
+      offlineOf: unreadable.count === sample.counts.unreadable ? sample.offlineOf : undefined,
+      isAllUnwritable: unwritable.count === sample.counts.unwritable && sample.isAllUnwritable,
+      groups,
+      counts,
+    }
     this.impactIfRefuted.observe(limited, timing)
     if (this.#runs.size >= maxItems.periods) return
     for (const run of this.impactIfRefuted.latestRuns) this.#runs.set(`${run.severity} ${run.from}`, run)

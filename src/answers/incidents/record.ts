@@ -2,7 +2,7 @@
  * What is recorded of an incident: facts and times (Unix ms), from which describe.ts makes the sentences. Records are
  * saved in the state file as they are, so their field names must not change.
  */
-import type { AlertEvent, Event, GroupImpact, TimelineRow, TopicImpact } from '../../model/records/incident.ts'
+import type { AlertEvent, Event, GroupImpact, OfflinePartitions, TimelineRow, TopicImpact, Warning } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import type { FailedServer } from '../../engine/records/failovers.ts'
 import type { FaultOrigin } from './origins.ts'
@@ -129,6 +129,8 @@ export interface ImpactRecord extends ImpactPeriods {
   readonly moreGroups: number
   /** `__consumer_offsets` took no writes, and had only one replica. */
   readonly lackedOffsetsReplica?: true | undefined
+  /** For how long no partition of any user topic took writes. */
+  readonly allUnwritableMs?: number | undefined
   /** The longest run of each severity. */
   readonly runs: readonly ImpactRun[]
   readonly events: readonly Event[]
@@ -170,6 +172,8 @@ export interface IncidentRecord {
   readonly dataLoss: DataLossRecord
   readonly advice: readonly Advice[]
   readonly alerts: readonly AlertEvent[]
+  /** The warnings from before the incident. */
+  readonly warnings?: readonly Warning[] | undefined
   /** The gaps in observation: the exporter was not running, was paused, or got no current metadata. */
   readonly gaps: readonly Period[]
   /** The periods in which the exporter could not reach brokers, and nothing confirmed that they had failed. */
@@ -211,6 +215,7 @@ export const maxItems = {
   alerts: 200,
   gaps: 50,
   periods: 100,
+  offlinePartitions: 32,
 }
 
 export const noImpactRecord: ImpactRecord = { topics: [], moreTopics: 0, moreGroups: 0, runs: [], events: [] }
@@ -270,6 +275,16 @@ export function sumOfDataLoss(a: DataLossRecord, b: DataLossRecord): DataLossRec
   }
 }
 
+export function unionOfOffline(
+  a: OfflinePartitions | undefined,
+  b: OfflinePartitions | undefined,
+): OfflinePartitions | undefined {
+  if (a === undefined || b === undefined) return a ?? b
+  const ids = [...new Set([...a.ids, ...b.ids])].sort((x, y) => x - y)
+  const hasMore = a.hasMore || b.hasMore || ids.length > maxItems.offlinePartitions
+  return { ids: ids.slice(0, maxItems.offlinePartitions), hasMore }
+}
+
 /** User topics first, then the longest outage. */
 export function byImpact(a: TopicImpact, b: TopicImpact): number {
   return Number(a.isInternal) - Number(b.isInternal) || b.unwritableMs - a.unwritableMs || b.partitions - a.partitions
@@ -288,4 +303,11 @@ export function newId(from: number, others: readonly IncidentRecord[]): string {
   let id = time
   for (let number = 2; taken.has(id); number++) id = `${time}-${number}`
   return id
+}
+
+/** The time that an id from `newId` names. undefined for any other text. */
+export function startOfId(id: string): number | undefined {
+  const iso = id.replace(/^(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:-\d+)?$/, '$1-$2-$3T$4:$5:$6Z')
+  const start = iso === id ? Number.NaN : Date.parse(iso)
+  return Number.isNaN(start) ? undefined : start
 }

@@ -7,7 +7,7 @@
  *
  * The limits below are choices, not measurements.
  */
-import type { AlertEvent, Incident, TimelineRow } from '../../model/records/incident.ts'
+import type { AlertEvent, Incident, TimelineRow, Warning } from '../../model/records/incident.ts'
 import type { Instant } from '../../model/time/instant.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { ServerName } from '../../model/records/turns.ts'
@@ -27,6 +27,7 @@ import { sampleOf, type ObservedSituation, type ImpactSample } from './sample.ts
 import { simultaneousWithinMs } from './story.ts'
 import { shiftPeriod, shiftProgress } from './time-shift.ts'
 import { readingsOf, TimelineRecorder, timelineMs, type StoredRow } from './timeline.ts'
+import { nextWarnings, warningsBefore, type AlertReading } from './warnings.ts'
 
 export const retentionMs = 30 * 86_400_000
 /** These two bound the state file and the heap, however often the cluster fails. */
@@ -76,6 +77,7 @@ export interface SavedProgress {
   readonly sampledAt: number
   readonly knownAt?: number | undefined
   readonly draft?: SavedDraft | undefined
+  readonly warnings?: readonly Warning[] | undefined
   readonly lanes: readonly StoredRow[]
 }
 
@@ -89,6 +91,7 @@ export class IncidentRecorder {
   /** Oldest first. */
   #finished: readonly IncidentRecord[] = []
   #draft: IncidentDraft | undefined
+  #warnings: readonly Warning[] = []
   #timeline = new TimelineRecorder()
   #sampledAt: number | undefined
   #knownAt: number | undefined
@@ -187,6 +190,11 @@ export class IncidentRecorder {
     this.#finished = this.#finished.map((other) => (other === record ? { ...record, alerts } : other))
   }
 
+  /** Takes the current state of all alerts, so that the next incident knows what came before it. */
+  noteWarnings(reading: AlertReading): void {
+    this.#warnings = nextWarnings(this.#warnings, reading, this.isOpen)
+  }
+
   /** The id of the incident in which an alert fired. The alert is identified by its name and its `startsAt`. */
   idOfAlert(name: string, startsAt: number): string | undefined {
     const records = [...this.#finished, ...(this.#draft?.facts.isListed === true ? [this.#draft.facts] : [])]
@@ -216,6 +224,7 @@ export class IncidentRecorder {
       sampledAt: this.#sampledAt,
       knownAt: this.#knownAt,
       draft: this.#draft?.save(),
+      warnings: this.#warnings.length > 0 ? this.#warnings : undefined,
       lanes: this.#timeline.save(),
     }
   }
@@ -231,6 +240,7 @@ export class IncidentRecorder {
 
   #resume(progress: SavedProgress | undefined): void {
     this.#draft = progress?.draft && new IncidentDraft(progress.draft)
+    this.#warnings = progress?.warnings ?? []
     this.#timeline = new TimelineRecorder(progress?.lanes)
     this.#sampledAt = progress?.sampledAt
     this.#knownAt = progress?.knownAt
@@ -360,7 +370,9 @@ export class IncidentRecorder {
     const wasHealthy = down.length > 0 && this.#provenAt !== undefined && firstSymptom >= this.#provenAt
     const isStartSeen =
       (wasHealthy || from - observedSince > maxJudgementGapMs) && !down.some(({ isFoundLost }) => isFoundLost)
-    return IncidentDraft.open({ id: newId(from, this.#finished), from, isStartSeen, gaps: [], notes })
+    const warnings = warningsBefore(this.#warnings, from)
+    const start = { id: newId(from, this.#finished), from, isStartSeen, gaps: [], notes }
+    return IncidentDraft.open({ ...start, ...(warnings.length > 0 && { warnings }) })
   }
 
   /** Reopens the incident after a relapse. A gap between the recovery and the relapse becomes part of the incident. */

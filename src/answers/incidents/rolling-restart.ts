@@ -22,6 +22,7 @@ import {
   longestRuns,
   maxItems,
   sumOfDataLoss,
+  unionOfOffline,
   type ImpactRecord,
   type IncidentRecord,
   type ServerFailure,
@@ -230,6 +231,7 @@ export function joined(earlier: Record, later: Record): Record {
     ),
     advice: keepEnds([...earlier.advice, ...later.advice], maxItems.advice),
     alerts: keepEnds([...earlier.alerts, ...later.alerts], maxItems.alerts),
+    warnings: earlier.warnings,
     gaps: keepEnds([...earlier.gaps, ...later.gaps], maxItems.gaps),
     unconfirmed: keepEnds([...earlier.unconfirmed, ...later.unconfirmed], maxItems.gaps),
     isStartSeen: earlier.isStartSeen,
@@ -245,6 +247,7 @@ function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
       unwritableMs: sum.unwritableMs + part.unwritableMs,
       unreadableMs: sum.unreadableMs + part.unreadableMs,
       partitions: Math.max(sum.partitions, part.partitions),
+      offline: unionOfOffline(sum.offline, part.offline),
     })),
   )
   const groups = [...groupBy([...(a.groups ?? []), ...(b.groups ?? [])], ({ group }) => group).values()].map((parts) =>
@@ -265,6 +268,7 @@ function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
       unlistedMs: (a.unlistedMs ?? 0) + (b.unlistedMs ?? 0),
       stretches: [...(a.stretches ?? []), ...(b.stretches ?? [])],
     }),
+    allUnwritableMs: (a.allUnwritableMs ?? 0) + (b.allUnwritableMs ?? 0) || undefined,
     runs: longestRuns([...a.runs, ...b.runs]),
     events: keepEnds([...a.events, ...b.events], maxItems.events),
   }

@@ -3,6 +3,8 @@
  * whether the recovery is proven. Takes no time per partition or topic, because it runs several times a second.
  */
 import { offsetsTopic } from '../../model/facts/groups.ts'
+import { topicsByName, type Layout } from '../../model/facts/topology.ts'
+import type { OfflinePartitions } from '../../model/records/incident.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
 import { decidesFailover, type Server } from '../../engine/subjects/quorum/metadata-mode.ts'
@@ -22,7 +24,7 @@ import { allServers } from '../../engine/tracking/failovers/servers.ts'
 import { nothingAffected, type Account, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import type { Ledger } from '../../engine/tracking/ledger/ledger.ts'
 import { opensIncident } from './origins.ts'
-import type { ServerFailure, ImpactSeverity } from './record.ts'
+import { maxItems, type ServerFailure, type ImpactSeverity } from './record.ts'
 
 export interface ObservedSituation extends Situation {
   readonly failovers: FailoverHistory
@@ -37,6 +39,10 @@ export interface ImpactSample {
   readonly isKnown: boolean
   readonly unwritable: AffectedByName
   readonly unreadable: AffectedByName
+  /** The partitions of a topic in `unreadable`. Absent if they are not known. */
+  readonly offlineOf?: ((topic: string) => OfflinePartitions | undefined) | undefined
+  /** No partition of any user topic takes writes. */
+  readonly isAllUnwritable?: boolean | undefined
   /** undefined: unknown. */
   readonly groups: AffectedByName | undefined
   /** `__consumer_offsets` takes no writes, and has only one replica. */
@@ -72,11 +78,28 @@ function unwritableOf(
   return canary !== undefined && unwritable.open.has(canary) ? withoutTopic(unwritable, canary) : unwritable
 }
 
+/** Whether the account has every partition of every user topic, and there is such a topic. */
+const hasAllUserPartitions = memoize(({ open }: Account, { topics }: Layout, canary: string | undefined): boolean => {
+  const ofUsers = topics.filter(({ name, internal }) => !internal && name !== canary)
+  return ofUsers.length > 0 && ofUsers.every(({ name, count }) => open.get(name)?.partitions === count)
+})
+
+function offlinePartitionsOf({ from }: Account, layout: Layout, topic: string): OfflinePartitions | undefined {
+  const { first = 0, count = 0 } = topicsByName(layout).get(topic) ?? {}
+  const ids: number[] = []
+  for (let row = first; row < first + count; row++) {
+    if (!Number.isNaN(from?.[row] ?? Number.NaN)) ids.push(layout.partition[row] ?? 0)
+  }
+  const max = maxItems.offlinePartitions
+  return ids.length === 0 ? undefined : { ids: ids.sort((a, b) => a - b).slice(0, max), hasMore: ids.length > max }
+}
+
 /** `failures` are those of the current incident. */
 export function sampleOf(state: ObservedSituation, failures: readonly ServerFailure[]): ImpactSample {
   const { at, judgement, ledger, failovers } = state
   const isKnown = ledger.isKnown && (ledger.unwritable.count > 0 || !isOutageOutOfSight(state))
   const [unwritable, unreadable] = isKnown ? [unwritableOf(state, failures), ledger.unavailable] : []
+  const layout = isKnown && ledger.unwritable.count > 0 ? ledger.recorded?.health.layout : undefined
   const groups = isKnown ? ledger.groups?.open : undefined
   const servers = allServers(state).filter((server) => !isControllerOfCombinedNode(server, state))
   const quorums = [...judgement.quorums].filter(([kind]) => decidesFailover(state, kind))
@@ -108,6 +131,8 @@ export function sampleOf(state: ObservedSituation, failures: readonly ServerFail
     isKnown,
     unwritable: unwritable?.open ?? nothingAffected,
     unreadable: unreadable?.open ?? nothingAffected,
+    offlineOf: layout && ((topic) => offlinePartitionsOf(ledger.unavailable, layout, topic)),
+    isAllUnwritable: layout && hasAllUserPartitions(ledger.unwritable, layout, canaryTopicOf(judgement)),
     groups,
     lacksOffsetsReplica: unwritable?.open.has(offsetsTopic) === true && hasOneOffsetsReplica(state),
     servers,

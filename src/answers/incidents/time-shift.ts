@@ -1,5 +1,5 @@
 /** Lists the fields of the current incident that are timestamps. They are shifted when the system clock is set. */
-import type { AlertEvent, Event } from '../../model/records/incident.ts'
+import type { AlertEvent, Event, Warning } from '../../model/records/incident.ts'
 import { eachOf, fieldsOf, fixed, time } from '../../model/time/time-shift.ts'
 import { failedServerShifts } from '../../engine/tracking/failovers/server-loss.ts'
 import type { SavedDurations, SavedImpact, Total } from './client-impact.ts'
@@ -13,9 +13,10 @@ const period = { from: time, until: time }
 export const shiftPeriod = fieldsOf<Period>(period)
 
 const events = eachOf(fieldsOf<Event>({ at: time, evidence: fixed }))
+const warnings = eachOf(fieldsOf<Warning>({ at: time, seenAt: time, firedAt: time }))
 const runs = eachOf(fieldsOf<ImpactRun>({ ...period, min: fixed, max: fixed }))
 const durations = fieldsOf<SavedDurations>({
-  totals: eachOf(fieldsOf<Total>({ from: time, until: time, ms: fixed, partitions: fixed })),
+  totals: eachOf(fieldsOf<Total>({ from: time, until: time, ms: fixed, partitions: fixed, offline: fixed })),
   count: fixed,
 })
 
@@ -23,6 +24,7 @@ export const shiftImpact = fieldsOf<SavedImpact>({
   span: shiftPeriod,
   periods: eachOf(shiftPeriod),
   unlistedMs: fixed,
+  allUnwritableMs: fixed,
   stretches: runs,
   unwritable: durations,
   unreadable: durations,
@@ -47,6 +49,7 @@ const facts = fieldsOf<DraftFacts>({
   uncleanAt: time,
   advice: eachOf(fieldsOf<Advice>({ at: time, until: time, evidence: fixed })),
   alerts: eachOf(fieldsOf<AlertEvent>({ at: time })),
+  warnings,
   gaps: eachOf(shiftPeriod),
   unconfirmed: eachOf(shiftPeriod),
   dataLoss: fixed,
@@ -64,6 +67,7 @@ export const shiftProgress = fieldsOf<SavedProgress>({
   recordedSince: time,
   sampledAt: time,
   knownAt: time,
+  warnings,
   draft: fieldsOf<SavedDraft>({ facts, impact: shiftImpact, doubt: unconfirmedFailure }),
   lanes: eachOf(fieldsOf<StoredRow>({ segments })),
 })

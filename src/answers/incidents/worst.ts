@@ -1,8 +1,8 @@
 /** Finds and words an incident's worst moment: what cost clients most or, if they lost nothing, the gravest state. */
 import { elapsedText } from '../../model/text/elapsed.ts'
-import { allOf, capitalize, count } from '../../model/text/text.ts'
+import { allOf, capitalize, count, thousands } from '../../model/text/text.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
-import { extentText, peakText, within } from './extent.ts'
+import { extentText, peakOf, within } from './extent.ts'
 import {
   costOf,
   lengthOf,
@@ -81,7 +81,12 @@ export function worstText(run: ImpactRun, { from, gaps, isStartSeen, impact }: R
   const textOf = worstTexts[severity]
   if (severity === 'quorum_lost' || severity === 'all_brokers_down')
     return capitalize(`${textOf(run.max)} for ${duration}`)
-  const peak =
-    severity === 'unwritable' || severity === 'unreadable' ? peakText(run, within(impact.stretches ?? [], run)) : ''
-  return `${extentText(run, textOf)} for ${duration}${peak}`
+  if (run.min === run.max) return `${textOf(run.max)} for ${duration}`
+  const isOfPartitions = severity === 'unwritable' || severity === 'unreadable'
+  const peak = isOfPartitions ? peakOf(run, within(impact.stretches ?? [], run)) : undefined
+  const most =
+    peak === undefined
+      ? `${thousands(run.max)} at the peak`
+      : `${extentText(peak, (number) => count(number, 'partition'))} for ${elapsedText(peak.ms)} of that time`
+  return `At least ${textOf(run.min)} for ${duration}, and ${most}`
 }

@@ -123,6 +123,10 @@ export interface Incident extends Span, Story {
   /** Each change of the advice. */
   readonly advice: readonly Event[]
   readonly alerts: readonly AlertEvent[]
+  /** What the exporter had warned of before the incident, the earliest first. Absent in reports from logs. */
+  readonly warnings?: readonly Warning[] | undefined
+  /** For how long no partition of any user topic took writes. Absent if that was not seen. */
+  readonly allUnwritableMs?: number | undefined
   /** Periods that were not observed. */
   readonly gaps: readonly Span[]
   /** Part of the incident was not observed, so durations and counts are "at least". */
@@ -130,6 +134,25 @@ export interface Incident extends Span, Story {
   readonly lanes: readonly TimelineRow[]
   /** What is not known, and why. */
   readonly notes: readonly string[]
+}
+
+/** The condition of an alert that held before an incident. */
+export interface Warning extends Pick<AlertEvent, 'name' | 'subject'> {
+  /** When the condition was first seen, and what the alert said then. */
+  readonly at: number
+  readonly text: string
+  /** When the condition was last seen. */
+  readonly seenAt: number
+  /** Absent if the alert was still waiting to fire. */
+  readonly firedAt?: number | undefined
+}
+
+/** The partitions of a topic that were offline at any time. */
+export interface OfflinePartitions {
+  /** Ascending. */
+  readonly ids: readonly number[]
+  /** `ids` has only the lowest ones. */
+  readonly hasMore: boolean
 }
 
 export interface TopicImpact {
@@ -143,6 +166,8 @@ export interface TopicImpact {
   readonly unreadableMs: number
   /** The peak number of affected partitions. */
   readonly partitions: number
+  /** Absent if no partition was offline, or it is not known which. */
+  readonly offline?: OfflinePartitions | undefined
   readonly evidence?: readonly CitedLine[] | undefined
 }
 

@@ -23,6 +23,8 @@ import {
   spanText,
   statementsOf,
   timesOf,
+  warningsOf,
+  warningsTitle,
   type Entry,
   type Statement,
   type ReportOptions,
@@ -34,8 +36,8 @@ import { timelineSvg } from './timeline.ts'
 export interface HtmlOptions extends ReportOptions {
   /** The level of the title: 1 (the default) if the incident is the whole page, 2 if it is one of several. */
   readonly headingLevel?: 1 | 2 | undefined
-  /** Shown below the summary. */
-  readonly links?: readonly { readonly text: string; readonly href: string }[] | undefined
+  /** Links and buttons, shown below the summary. */
+  readonly actions?: readonly Html[] | undefined
 }
 
 interface Context {
@@ -65,6 +67,7 @@ export function incidentHtml(incident: Incident, now: number, options: HtmlOptio
   const groups = amountsCard(context, 'Consumer groups', 'groups', groupsTable(incident))
   const parts = [
     headOf(context, options),
+    warningsCard(context),
     timelineCard(context),
     columns(stack(lost, topics, groups), stack(faults, serversOf(context))),
     chronologyHtml(context),
@@ -93,14 +96,13 @@ function card({ level }: Context, heading: string, content: HtmlValue): Html {
 
 const statementHtml = ({ name, text }: Statement): Html => markup`<p><b>${name}:</b> ${sentence(text)}</p>\n`
 
-function headOf({ incident, now, zone, level }: Context, { links = [], cluster }: HtmlOptions): Html {
+function headOf({ incident, now, zone, level }: Context, { actions = [], cluster }: HtmlOptions): Html {
   const statements = statementsOf(incident, now, zone, cluster).map(statementHtml)
-  const anchors = links.map(({ text, href }) => markup`<a href="${href}">${text}</a>`)
   return markup`<div class="ir-card ir-head ir-${categories[incident.category].tone}">
 <div>${badgesOf(incident)} <span class="ir-quiet ir-period">${periodOf(incident, zone)}</span></div>
 <h${level} class="ir-title">${incident.title}</h${level}>
 ${figuresHtml(incident, now)}<div class="ir-opening">${briefOf(incident).map((text) => markup`<p>${sentence(text)}</p>\n`)}</div>
-${statements}${anchors.length > 0 && markup`<p class="ir-links">${joinHtml(anchors, ' ')}</p>`}</div>\n`
+${statements}${actions.length > 0 && markup`<p class="ir-links">${joinHtml(actions, ' ')}</p>`}</div>\n`
 }
 
 function figuresHtml(incident: Incident, now: number): Html {
@@ -109,6 +111,11 @@ function figuresHtml(incident: Incident, now: number): Html {
       markup`<div${tone && markup` class="ir-${tone}"`}><dt>${name}</dt><dd>${prefix && markup`<small>${prefix}</small>`}${amountOf(value)}</dd></div>`,
   )
   return markup`<div class="ir-figures"><dl>${figures}</dl>${lowerBoundsOf(incident, now).map(statementHtml)}</div>\n`
+}
+
+function warningsCard(context: Context): Part {
+  const warnings = warningsOf(context.incident, context.zone)
+  return warnings.length > 0 && card(context, warningsTitle, warnings.map(statementHtml))
 }
 
 function timelineCard(context: Context): Html {

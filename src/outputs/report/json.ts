@@ -50,6 +50,8 @@ export interface IncidentJson extends SpanJson {
   readonly impactPeriods: readonly SpanJson[]
   /** The sum of the periods. `impact.seconds` includes the time between them. */
   readonly impactSeconds: number | null
+  /** For how long no partition of any user topic took writes. null if that was not seen. */
+  readonly allUnwritableSeconds: number | null
   readonly worst: (SpanJson & { readonly text: string }) | null
   readonly topics: readonly TopicImpactJson[]
   readonly moreTopics: number
@@ -60,6 +62,8 @@ export interface IncidentJson extends SpanJson {
   readonly events: readonly EventJson[]
   readonly advice: readonly EventJson[]
   readonly alerts: readonly AlertEventJson[]
+  /** What the exporter had warned of before the incident. */
+  readonly warnings: readonly WarningJson[]
   readonly gaps: readonly SpanJson[]
   readonly notes: readonly string[]
 }
@@ -88,6 +92,14 @@ export interface TopicImpactJson extends WithEvidence {
   readonly unwritableSeconds: number
   readonly unreadableSeconds: number
   readonly partitions: number
+  /** Present if partitions were offline, and it is known which. */
+  readonly offline?: { readonly ids: readonly number[]; readonly hasMore: boolean }
+}
+
+export interface WarningJson extends Pick<AlertEventJson, 'at' | 'name' | 'subject'> {
+  readonly text: string
+  readonly lastSeenAt: string
+  readonly firedAt: string | null
 }
 
 export interface DataLossJson {
@@ -161,6 +173,7 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
     impact: impact === undefined ? null : spanJson(impact),
     impactPeriods: incident.impactPeriods.map(spanJson),
     impactSeconds: isImpactUnknown(incident) ? null : seconds(incident.impactMs),
+    allUnwritableSeconds: incident.allUnwritableMs === undefined ? null : seconds(incident.allUnwritableMs),
     worst: worst === undefined ? null : { ...spanJson(worst), text: worst.text },
     topics: incident.topics.map((topic) => ({
       topic: topic.topic,
@@ -168,6 +181,7 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
       unwritableSeconds: seconds(topic.unwritableMs),
       unreadableSeconds: seconds(topic.unreadableMs),
       partitions: topic.partitions,
+      ...(topic.offline && { offline: topic.offline }),
       ...evidenceJson(topic.evidence),
     })),
     moreTopics: incident.moreTopics,
@@ -200,6 +214,9 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
       isDelivered: isDelivered ?? null,
       ...(undeliveredReason && { undeliveredReason }),
     })),
+    warnings: (incident.warnings ?? []).map(({ at, name, subject, text, seenAt, firedAt }) => {
+      return { at: iso(at), name, subject, text, lastSeenAt: iso(seenAt), firedAt: firedAt === undefined ? null : iso(firedAt) }
+    }),
     gaps: incident.gaps.map(spanJson),
     notes: incident.notes,
   }

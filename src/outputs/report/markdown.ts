@@ -20,6 +20,8 @@ import {
   spanText,
   statementsOf,
   timesOf,
+  warningsOf,
+  warningsTitle,
   type Entry,
   type Statement,
   type ReportOptions,
@@ -48,6 +50,7 @@ export function incidentMarkdown(incident: Incident, now: number, options: Markd
     ...lowerBoundsOf(incident, now).map(statementText),
     markdownText(briefOf(incident).join(' ')),
     summaryOf(incident, now, zone, options.cluster),
+    ...section(warningsTitle, bullets(warningsOf(incident, zone).map(statementText))),
     ...section('Impact', [
       statementList(timesOf(incident, now, zone)),
       ...[topicsTable(incident), groupsTable(incident)].flatMap(amountsOf),

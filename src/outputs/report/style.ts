@@ -115,6 +115,9 @@ const incidentCss = `
 .ir-open { background: none; color: var(--text); box-shadow: inset 0 0 0 1px var(--text) }
 .ir-quiet { color: var(--quiet); font-size: 13px; font-weight: 400 }
 .ir-links { display: flex; flex-wrap: wrap; gap: 4px 18px; font-size: 14px }
+.ir-copy { padding: 0; border: 0; background: none; color: var(--link); font: inherit; text-decoration: underline; cursor: pointer }
+.ir-copy[data-result]::after { content: "✓ copied"; display: inline-block; margin-left: 6px; color: var(--ok); font-weight: 700 }
+@media (scripting: none) { .ir-copy { display: none } }
 .ir-figures { margin: 10px 0; padding: 10px 0; border-block: 1px solid var(--line) }
 .ir-figures dl { --state: var(--text); display: grid; grid-template-columns: repeat(4, minmax(0, 1fr)); gap: 8px 14px; margin: 0 }
 .ir-figures dl div { display: flex; flex-direction: column-reverse }

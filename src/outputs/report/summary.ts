@@ -64,7 +64,13 @@ export function openingOf({ outcome, summary }: Incident): readonly string[] {
 /** The summary below a report's figures. It stays short in a long outage. */
 export function briefOf(incident: Incident): readonly string[] {
   const { impact, cause, end } = incident.summary
-  return [incident.impactMs > 0 ? effectText(incident) : impact, cause, end]
+  return [[incident.impactMs > 0 ? effectText(incident) : impact, ...allUnwritableText(incident)].join(' '), cause, end]
+}
+
+/** The sentence for a time in which no user topic took any writes, if there was one. */
+function allUnwritableText(incident: Incident): readonly string[] {
+  const ms = incident.allUnwritableMs
+  return ms === undefined ? [] : [`For ${measuredText(ms, incident)}, no user topic took any writes with acks=all.`]
 }
 
 /** A span without an end lasts until the end of its incident, or else until `now`. */
@@ -188,7 +194,7 @@ export function statementsOf(incident: Incident, now: number, zone: TimeZone, cl
 export function timesOf(incident: Incident, now: number, zone: TimeZone): Statement[] {
   const { worst } = incident
   return statements({
-    'Worst moment': worst && `${worst.text} (${spanText(worst, incident, zone)}).`,
+    'Worst moment': worst && `${capitalize(spanText(worst, incident, zone))}. ${worst.text}.`,
     'Clients affected': periodsText(incident, now, zone),
     'Whole incident': `${capitalize(wholeLengthText(incident, now))}.`,
   })
@@ -411,6 +417,21 @@ export function notesOf(incident: Incident): string[] {
     )
   }
   return notes
+}
+
+export const warningsTitle = 'Warnings before the incident'
+
+/** A warning that was last seen this shortly before the incident still held. The alerts are decided every 5 s. */
+const stillHeldMs = 15_000
+
+/** Each warning with its times. `text` is what the alert said when it was first seen. */
+export function warningsOf({ warnings = [], from }: Incident, zone: TimeZone): Statement[] {
+  const when = (at: number): string => `${timeSince(from, at, zone)}, ${elapsedText(from - at)} before`
+  return warnings.map(({ name, subject, at, text, seenAt, firedAt }) => {
+    const alert = firedAt === undefined ? 'The alert was not yet due.' : `The alert was due at ${when(firedAt)}.`
+    const end = from - seenAt > stillHeldMs ? ` Last seen at ${when(seenAt)}.` : ''
+    return { name: subject === '' ? name : `${name} (${subject})`, text: `At ${when(at)}: "${text}" ${alert}${end}` }
+  })
 }
 
 /** Names the entries that a report folds away. */

@@ -1,6 +1,6 @@
 /** The tables of amounts in an incident's report. The HTML and the Markdown only lay them out, so they always agree. */
-import type { CitedLine, Incident } from '../../model/records/incident.ts'
-import { capitalize, count, records, truncate, thousands } from '../../model/text/text.ts'
+import type { CitedLine, Incident, TopicImpact } from '../../model/records/incident.ts'
+import { capitalize, count, ranges, records, truncate, thousands } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
 import { measured } from './summary.ts'
 import { timeSince } from './time.ts'
@@ -38,11 +38,17 @@ export const faultsTable = ({ from, causes }: Incident, zone: TimeZone): AmountT
   notes: ['A fault that follows another need not be its effect.'],
 })
 
+function offlineText(offline: TopicImpact['offline']): readonly string[] {
+  if (offline === undefined) return []
+  const { ids, hasMore } = offline
+  return [`offline: ${ids.length === 1 ? 'partition' : 'partitions'} ${ranges(ids, Infinity)}${hasMore ? ' and more' : ''}`]
+}
+
 export const topicsTable = (incident: Incident): AmountTable => ({
   header: ['topic', 'no writes', 'no reads', 'partitions'],
-  rows: incident.topics.map(({ topic, isInternal, unwritableMs, unreadableMs, partitions, evidence }) => ({
+  rows: incident.topics.map(({ topic, isInternal, unwritableMs, unreadableMs, partitions, offline, evidence }) => ({
     name: topic,
-    tag: isInternal ? 'internal' : undefined,
+    tag: [...(isInternal ? ['internal'] : []), ...offlineText(offline)].join('; ') || undefined,
     amounts: [measured(unwritableMs), measured(unreadableMs), thousands(partitions)],
     evidence,
   })),

@@ -10,8 +10,10 @@ import {
   type AlertEvent,
   type Event,
   type GroupImpact,
+  type OfflinePartitions,
   type TimelineRow,
   type TopicImpact,
+  type Warning,
 } from '../../model/records/incident.ts'
 import type { SavedDurations, SavedImpact, Total } from '../../answers/incidents/client-impact.ts'
 import type { DraftFacts, SavedDraft } from '../../answers/incidents/draft.ts'
@@ -71,7 +73,21 @@ const impactPeriods = {
   periods: arrayOf(period).optional(),
   unlistedMs: amount.optional(),
   stretches: arrayOf(run).optional(),
+  allUnwritableMs: amount.optional(),
 }
+
+const offline = objectOf<OfflinePartitions>({ ids: arrayOf(amount), hasMore: z.boolean() }).optional()
+
+const warnings = arrayOf(
+  objectOf<Warning>({
+    name: z.string(),
+    subject: z.string(),
+    at: time,
+    text: z.string(),
+    seenAt: time,
+    firedAt: time.optional(),
+  }),
+).optional()
 
 const alert = objectOf<AlertEvent>({
   at: time,
@@ -117,6 +133,7 @@ const common = {
     }),
   ),
   alerts: arrayOf(alert),
+  warnings,
   gaps: arrayOf(period),
   unconfirmed: arrayOf(period),
   isStartSeen: z.boolean(),
@@ -138,6 +155,7 @@ const record = objectOf<IncidentRecord>({
         unwritableMs: amount,
         unreadableMs: amount,
         partitions: amount,
+        offline,
       }),
     ),
     moreTopics: amount,
@@ -160,6 +178,7 @@ const durations = objectOf<SavedDurations>({
       isInternal: z.boolean(),
       from: time.optional(),
       until: time,
+      offline,
     }),
   ),
   count: amount,
@@ -203,6 +222,7 @@ const progress = objectOf<SavedProgress>({
   sampledAt: time,
   knownAt: time.optional(),
   draft: draft.optional(),
+  warnings,
   lanes: arrayOf(objectOf<StoredRow>({ ...timelineRow, segments: arrayOf(segment.extend({ phase: z.string() })) })),
 })
 

@@ -91,7 +91,7 @@ describe('a peak', () => {
       { after: 6, do: 'kill', broker: 1 },
       { after: 26, do: 'wait' },
     ])
-    expect(incident?.worst?.text).toMatch(/^1 to 4 partitions without writes for 2\d s \(4 of them for [3-6]/)
+    expect(incident?.worst?.text).toMatch(/^At least 1 partition without writes for 2\d s, and 4 partitions for [3-6].* of that time$/)
     expect(incident?.summary.impact).toMatch(
       /: logs \(1 partition\) took no writes with acks=all for 2\d s, and partitions of orders for [3-6]/,
     )
@@ -99,10 +99,10 @@ describe('a peak', () => {
 
   it.each([
     ['Up to 8 partitions without writes for at least 6 min 57 s', '', 'violated'],
-    ['1 to 8 partitions without writes for 6 min 57 s (8 of them for 60 s)', '', 'violated'],
+    ['At least 1 partition without writes for 6 min 57 s, and 8 partitions for 60 s of that time', '', 'violated'],
     ['', 'a (1 partition) took no writes with acks=all for 59 min 1 s', 'violated'],
     ['', 'Clients were affected for 6 min 57 s: 8 partitions of a took no writes with acks=all.', 'violated'],
-    ['1 to 8 partitions without writes for 6 min 57 s (8 of them for 16 s)', '', 'held'],
+    ['At least 1 partition without writes for 6 min 57 s, and 8 partitions for 16 s of that time', '', 'held'],
   ])('of 16 s in "%s%s" is judged as %s', (text, summary, outcome) => {
     const whole = { from: 0, until: 417_000 }
     const possible = [whole, ...Array.from({ length: 7 }, () => ({ from: 0, until: 16_000 }))]

@@ -9,6 +9,7 @@ import { coverageNotes, definition, figuresLine } from '../../report/availabilit
 import { incidentList, incidentStrip, stripDays } from '../../report/history.ts'
 import { incidentHtml } from '../../report/html.ts'
 import { availabilityHref } from './availability.ts'
+import { copyButton } from './copy.ts'
 
 /** The most incidents in the list, which keeps the page under 200 kB. The strip and the JSON cover all incidents. */
 const maxListed = 200
@@ -51,9 +52,12 @@ ${topicsHtml(availability, (topic) => availabilityHref({ topic }))}<p class="ir-
 }
 
 export function incidentView(incident: Incident, now: number, cluster?: string): Html {
-  const links = [
-    { text: 'Markdown for a postmortem', href: `${encodeURIComponent(incident.id)}.md` },
-    { text: 'All incidents', href: '../incidents' },
+  const markdown = `${encodeURIComponent(incident.id)}.md`
+  const actions = [
+    markup`<a href="${markdown}">Markdown for a postmortem</a>`,
+    copyButton(markdown, 'Copy'),
+    markup`<a href="${markdown}" download="incident-${incident.id}.md">Download</a>`,
+    markup`<a href="../incidents">All incidents</a>`,
   ]
-  return incidentHtml(incident, now, { links, cluster })
+  return incidentHtml(incident, now, { actions, cluster })
 }

@@ -2,7 +2,6 @@
 import type { Request, RequestHandler, Response } from 'express'
 import { markup } from '../../../model/text/html.ts'
 import { usualListedTopics } from '../../../answers/incidents/availability-query.ts'
-import { stripDays } from '../../report/history.ts'
 import { incidentMarkdown } from '../../report/markdown.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
 import type { WebDeps } from '../contract.ts'
@@ -16,6 +15,7 @@ import { risksView } from './risks-view.ts'
 import { queryOf, type Page } from '../http/page-table.ts'
 import { sendBody } from '../http/send-body.ts'
 import { manualViews } from './runbook.ts'
+import { whyUnknown } from './unknown-incident.ts'
 import { topicsView } from './topics/view.ts'
 
 export function browserPages(deps: WebDeps): readonly Page[] {
@@ -58,27 +58,30 @@ function incidentIdIn(path: string): string {
   return decodeURIComponent(path.slice('/incidents/'.length).replace(/\.md$/, ''))
 }
 
-const noSuchIncident = `The exporter keeps incidents for ${stripDays} days. Without --state.file it forgets them when it restarts.`
-
 function oneIncident(deps: WebDeps, { path, status, links }: ViewRequest): ReturnType<Render> {
   const incident = deps.incident(incidentIdIn(path))
   if (incident !== undefined) {
     // A closed incident is refreshed too, because it can reopen, and lost records can be detected later.
     return { title: incident.title, body: incidentView(incident, deps.now(), clusterNameOf(status)) }
   }
-  const body = markup`<section class="card"><h1>No such incident</h1><p>${noSuchIncident}</p><p><a href="${links.root}incidents">All incidents</a></p></section>`
+  const { reason, sameTime } = whyUnknown(incidentIdIn(path), deps)
+  const other =
+    sameTime &&
+    markup`<p>At that time, this exporter recorded: <a href="${encodeURIComponent(sameTime.id)}">${sameTime.title}</a></p>`
+  const body = markup`<section class="card"><h1>No such incident</h1><p>${reason}</p>${other}<p><a href="${links.root}incidents">All incidents</a></p></section>`
   return { title: 'No such incident', body, isFinal: true, httpStatus: 404 }
 }
 
 function markdownOfIncident(deps: WebDeps): RequestHandler {
   return (request, response) => {
-    const incident = deps.incident(incidentIdIn(request.path))
+    const id = incidentIdIn(request.path)
+    const incident = deps.incident(id)
     // In a fleet, take the name without building the status. The status of a fleet's cluster can throw, and its
     // incidents must then stay readable.
     const cluster = deps.fleetMember ?? clusterNameOf(deps.status())
     // Browsers download text/markdown instead of showing it.
     response.type('text/plain')
-    if (incident === undefined) response.status(404).send(`No such incident. ${noSuchIncident}\n`)
+    if (incident === undefined) response.status(404).send(`No such incident. ${whyUnknown(id, deps).reason}\n`)
     else response.send(incidentMarkdown(incident, deps.now(), { cluster }))
   }
 }

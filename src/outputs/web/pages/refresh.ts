@@ -6,6 +6,7 @@
  * - A CSS animation marks the page as out of date unless one of the two restarts it. It needs no script and no
  *   response, so it also covers an exporter that accepts the connection and then hangs.
  */
+import { copyScript } from './copy.ts'
 
 export const refreshSeconds = 5
 
@@ -123,6 +124,7 @@ async function refresh() {
   timer = setTimeout(refresh, ${refreshSeconds * 1_000})
 }
 
+${copyScript}
 setInterval(checkAge, 1000)
 if (body.dataset.refresh === 'on') {
   timer = setTimeout(refresh, ${refreshSeconds * 1_000})
