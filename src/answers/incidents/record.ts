@@ -2,7 +2,15 @@
  * What is recorded of an incident: facts and times (Unix ms), from which describe.ts makes the sentences. Records are
  * saved in the state file as they are, so their field names must not change.
  */
-import type { AlertEvent, Event, GroupImpact, OfflinePartitions, TimelineRow, TopicImpact, Warning } from '../../model/records/incident.ts'
+import type {
+  AlertEvent,
+  Event,
+  GroupImpact,
+  OfflinePartitions,
+  TimelineRow,
+  TopicImpact,
+  Warning,
+} from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import type { FailedServer } from '../../engine/records/failovers.ts'
 import type { FaultOrigin } from './origins.ts'

@@ -215,7 +215,14 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
       ...(undeliveredReason && { undeliveredReason }),
     })),
     warnings: (incident.warnings ?? []).map(({ at, name, subject, text, seenAt, firedAt }) => {
-      return { at: iso(at), name, subject, text, lastSeenAt: iso(seenAt), firedAt: firedAt === undefined ? null : iso(firedAt) }
+      return {
+        at: iso(at),
+        name,
+        subject,
+        text,
+        lastSeenAt: iso(seenAt),
+        firedAt: firedAt === undefined ? null : iso(firedAt),
+      }
     }),
     gaps: incident.gaps.map(spanJson),
     notes: incident.notes,

@@ -41,7 +41,9 @@ export const faultsTable = ({ from, causes }: Incident, zone: TimeZone): AmountT
 function offlineText(offline: TopicImpact['offline']): readonly string[] {
   if (offline === undefined) return []
   const { ids, hasMore } = offline
-  return [`offline: ${ids.length === 1 ? 'partition' : 'partitions'} ${ranges(ids, Infinity)}${hasMore ? ' and more' : ''}`]
+  return [
+    `offline: ${ids.length === 1 ? 'partition' : 'partitions'} ${ranges(ids, Infinity)}${hasMore ? ' and more' : ''}`,
+  ]
 }
 
 export const topicsTable = (incident: Incident): AmountTable => ({

@@ -73,7 +73,10 @@ describe('a throttle', () => {
       const row = health?.layout.topics.find(({ name }) => name === throttledTopic)?.first ?? -1
       const rows = { replicas: new Map([[3, 1]]), inSyncRows: new Map([[3, new Set([row])]]) }
       const throttle = { brokers: new Map([[3, 1_024]]), topics: [throttledTopic], isLeftOver: false, ...rows }
-      const judgement = { ...state.judgement, degradation: degradation && { ...degradation, brokers: new Map(), throttle } }
+      const judgement = {
+        ...state.judgement,
+        degradation: degradation && { ...degradation, brokers: new Map(), throttle },
+      }
       return { ...state, judgement }
     }
     cluster.store.store.subscribe((after, before) => recorder.observe(throttled(after), before))
@@ -101,7 +104,9 @@ describe('a throttle', () => {
     const times = [100, 160, 220]
     const faults = [fault('throttled', [], 0, 300), ...times.map((at) => fault('throttle_stall', [], at, at + 8))]
     const runs = times.map((at) => noWrites(at, at + 8))
-    expect(told(runs, { faults }).summary.cause).toBe('It began when a replication throttle held back in-sync replicas.')
+    expect(told(runs, { faults }).summary.cause).toBe(
+      'It began when a replication throttle held back in-sync replicas.',
+    )
   })
 })
 

@@ -57,7 +57,7 @@ class Scrapes {
         ),
       ],
     }
-    expect(promtoolTest({ evaluation_interval: '1h', tests: [test] }).text).toContain('SUCCESS')
+    expect(promtoolTest({ evaluation_interval: `${seconds}s`, tests: [test] }).text).toContain('SUCCESS')
   }
 }
 

@@ -91,7 +91,9 @@ describe('a peak', () => {
       { after: 6, do: 'kill', broker: 1 },
       { after: 26, do: 'wait' },
     ])
-    expect(incident?.worst?.text).toMatch(/^At least 1 partition without writes for 2\d s, and 4 partitions for [3-6].* of that time$/)
+    expect(incident?.worst?.text).toMatch(
+      /^At least 1 partition without writes for 2\d s, and 4 partitions for [3-6].* of that time$/,
+    )
     expect(incident?.summary.impact).toMatch(
       /: logs \(1 partition\) took no writes with acks=all for 2\d s, and partitions of orders for [3-6]/,
     )

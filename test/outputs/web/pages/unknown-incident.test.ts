@@ -21,7 +21,11 @@ it.each<[id: string, outputs: ReturnType<WebDeps['outputs']>, reason: string]>([
 })
 
 it("links to this exporter's incident of the same time, and to no other", async () => {
-  const incident = { ...totalOutage(), from: Date.parse('2025-01-03T12:00:02Z'), until: Date.parse('2025-01-03T12:05Z') }
+  const incident = {
+    ...totalOutage(),
+    from: Date.parse('2025-01-03T12:00:02Z'),
+    until: Date.parse('2025-01-03T12:05Z'),
+  }
   const app = request(routes(depsWith({ incidents: () => [incident] })))
   expect((await app.get('/incidents/20250103-120000')).text).toContain(`<a href="${incident.id}">`)
   expect((await app.get('/incidents/20250103-130000')).text).not.toContain(incident.id)
