@@ -69,15 +69,12 @@ describe('a throttle', () => {
     const cluster = watchedCluster()
     const recorder = new IncidentRecorder()
     const throttled = (state: State): State => {
-      const { degradation, health } = state.judgement
+      const { health } = state.judgement
       const row = health?.layout.topics.find(({ name }) => name === throttledTopic)?.first ?? -1
       const rows = { replicas: new Map([[3, 1]]), inSyncRows: new Map([[3, new Set([row])]]) }
       const throttle = { brokers: new Map([[3, 1_024]]), topics: [throttledTopic], isLeftOver: false, ...rows }
-      const judgement = {
-        ...state.judgement,
-        degradation: degradation && { ...degradation, brokers: new Map(), throttle },
-      }
-      return { ...state, judgement }
+      const degradation = { brokers: new Map(), links: [], replicas: [], catchUp: new Map(), throttle }
+      return { ...state, judgement: { ...state.judgement, degradation } }
     }
     cluster.store.store.subscribe((after, before) => recorder.observe(throttled(after), before))
     cluster.pass(10).isStalled = true
