@@ -69,3 +69,7 @@ it("lists a directory's largest topics first", () => {
     { topic: 'a', bytes: 12 },
   ])
 })
+
+it("keeps each replica's own size, in the order of the assignment", () => {
+  expect([...(reportedBy(2, 3).sums.finish().replicas?.bytes ?? [])]).toEqual([Number.NaN, 12, 50, 50])
+})

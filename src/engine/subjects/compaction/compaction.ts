@@ -81,11 +81,9 @@ function afterLines(
     return { ...line, brokers: writersOf(event, candidates, logs, facts), readAt: now }
   })
   // A restart repairs no segment, and a busy cleaner may need long to fail again. So a replica that is too large stays.
+  const oversized = new Set(before.oversized.map(replicaKey))
   const isTooLarge = ({ partition, brokers }: CleanerFailure): boolean =>
-    partition !== undefined &&
-    before.oversized.some((replica) =>
-      brokers.some((broker) => replicaKey({ ...partition, broker }) === replicaKey(replica)),
-    )
+    partition !== undefined && brokers.some((broker) => oversized.has(replicaKey({ ...partition, broker })))
   const failures = [
     ...before.failures.filter((failure) => !isEndedByStart(failure, log) || isTooLarge(failure)),
     ...added.filter((failure) => !isEndedByStart(failure, log)),

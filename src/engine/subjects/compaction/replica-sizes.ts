@@ -96,6 +96,9 @@ export function hasCompacted(
     configs.topics.get(partition.topic)?.isCompactOnly === true &&
     hasShrunk(bytesOf(before, { ...partition, broker }), bytesOf(now, { ...partition, broker }))
   if (only !== undefined) return isProof(only)
-  const { topics, topicOf, partition } = now.partitions.layout
-  return partition.some((number, row) => isProof({ topic: topics[topicOf[row] ?? -1]?.name ?? '', partition: number }))
+  const { layout, replicas } = now.partitions
+  const topicOf = (row: number): string => layout.topics[layout.topicOf[row] ?? -1]?.name ?? ''
+  return layout.partition.some(
+    (partition, row) => listHas(replicas, row, broker) && isProof({ topic: topicOf(row), partition }),
+  )
 }

@@ -1,5 +1,6 @@
 import { rmSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { topicStatusOf } from '../../../../src/answers/topics/topic-status.ts'
 import { LongWatch, minute, watchedTopic } from '../../../support/long-watch.ts'
 
 const limits = (entries: string): readonly string[] => [`--topic.limits=[${entries}]`]
@@ -28,6 +29,15 @@ describe('a silent topic', () => {
     expect(cluster.findings).toEqual([
       'Topic orders has received no record for at least 11 min (limit 10 min). The last one arrived at 2026-01-05 12:01 UTC.',
     ])
+    const pages = { partitionsPerPage: 1, partitionPage: null, groupPage: null }
+    const page = topicStatusOf(cluster.exporter.store.state, { name: 'orders', wantsTopic: () => true, ...pages })
+    expect(page).toMatchObject({
+      level: 'warning',
+      lastRecordAt: '2026-01-05T12:01:15.000Z',
+      silenceSeconds: 660,
+      maxSilenceSeconds: 600,
+      isSilentTooLong: true,
+    })
     orders.end++
     await cluster.pass(2 * minute)
     expect(cluster.alerts).toEqual([])
