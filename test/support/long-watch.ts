@@ -10,6 +10,7 @@ import type { LogOrigin } from '../../src/model/facts/logs.ts'
 import { listOf } from '../../src/model/helpers/int-lists.ts'
 import type { Instant } from '../../src/model/time/instant.ts'
 import type { FactName, Facts } from '../../src/model/view.ts'
+import type { ExporterState } from '../../src/outputs/metrics/exporter.ts'
 import { configOf, SteppedExporter } from '../../testbed/exporter/stepped-exporter.ts'
 import { exposition, series } from '../../testbed/scenes/exposition.ts'
 import * as facts from '../../testbed/scenes/facts.ts'
@@ -104,8 +105,8 @@ export class LongWatch {
 
   /** The names of the alerts that Prometheus' rules pass on. */
   get ruleAlerts(): readonly string[] {
-    const { reported = [] } = this.exporter.cluster.view.outputs().forRules?.held ?? {}
-    return reported.flatMap(({ name, isFiring }) => (isFiring ? name : []))
+    const { forRules } = this.exporter.cluster.view.outputs() as ExporterState
+    return (forRules?.held.reported ?? []).flatMap(({ name, isFiring }) => (isFiring ? name : []))
   }
 
   get findings(): readonly string[] {

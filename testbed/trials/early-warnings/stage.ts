@@ -28,7 +28,10 @@ export class Stage {
   }
 
   static async open(cluster: Cluster, flags: readonly string[], directory: string): Promise<Stage> {
-    const sidecars = await Promise.all(cluster.brokers.map(({ id }) => startSidecar(cluster, id)))
+    // All logs are read from their start, because a broker of Kafka 2.6 takes its first block of ids when it starts.
+    const sidecars = await Promise.all(
+      cluster.brokers.map(({ id }) => startSidecar(cluster, id, ['--logs.from-start'])),
+    )
     const plain = [...flagsOf(cluster, { withoutLogs: true }), ...flags]
     // The exporter with sidecars gets no ZooKeeper, so that it counts producer ids from the logs alone.
     const remote = [...flagsOf(cluster, { withoutLogs: true, knows: 'brokers' }), ...flags]
