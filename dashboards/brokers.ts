@@ -23,6 +23,7 @@ export function brokers(): Dashboard {
       { title: 'Which partitions, and since when?', panels: [partitions(), unhealthyOverTime()] },
       { title: 'Outage impact in the selected time range', panels: [withoutWrites(), unavailable(), failovers()] },
       { title: 'What changed?', panels: changes() },
+      { title: 'What breaks next?', panels: [forecasts(), freeSpace()] },
       {
         title: 'What makes the next failure worse?',
         panels: [redundancy(), risks(), disks(), topicSizes()],
@@ -318,6 +319,40 @@ function turns(): AnyPanel {
       queries: [[maxOf('kafka_ha_maintenance', 'kind', 'member'), '{{kind}} {{member}}']],
     },
     { '1': ['has the turn', 'blue'] },
+  )
+}
+
+function forecasts(): AnyPanel {
+  const left = minOf('kafka_ha_forecast_seconds_left', 'resource', 'subject')
+  return list({
+    ...half,
+    title: 'What is coming',
+    description:
+      "What will run out, soonest first. The exporter's page of risks says what drives it, and what could not be checked.",
+    emptyText: 'Nothing is known to run out',
+    labels: { resource: { title: 'Resource', width: 130 }, subject: { title: 'Subject' } },
+    values: [
+      [left, { title: 'Time left', width: 110, unit: duration }],
+      [
+        maxOf('kafka_ha_forecast_critical', 'resource', 'subject'),
+        { title: 'Level', width: 90, texts: { '1': ['CRITICAL', 'red'], '0': ['warning', 'orange'] } },
+      ],
+    ],
+    sort: ['Time left'],
+  })
+}
+
+function freeSpace(): AnyPanel {
+  const free = minOf('kafka_ha_log_dir_usable_bytes', 'broker', 'log_dir')
+  return graph(
+    {
+      ...half,
+      title: 'Free disk space',
+      description: 'The 10 volumes with the least free space. Retention frees space in steps. Needs Kafka 3.3.',
+      emptyText: 'No broker reports its free space',
+      queries: [[`bottomk(10, ${free})`, 'broker {{broker}} {{log_dir}}']],
+    },
+    { unit: 'bytes' },
   )
 }
 

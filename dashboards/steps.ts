@@ -16,6 +16,7 @@ const byAction: Readonly<Record<Action, string>> = {
   stop: 'Stop $1. If the shutdown hangs, use kill -9.',
   kill: 'Kill $1 (kill -9).',
   wait: 'Wait for $1.',
+  limit_writes: 'Stop or limit the producers of $1.',
   make_room: 'Make room on the disk of $1.',
   replace_disk: 'Read the log of $1, then repair or replace its disk.',
   repair: 'Fix the fault of $1.',

@@ -92,6 +92,8 @@ const mayImport = {
   [journal]: [...judged, store],
   'answers/may-stop/': [...judged, store, turns, journal],
   'answers/risks/': [
+    // A forecast is an ordinary finding, and has the same words as in the status.
+    ...['answers/status/notice-text.ts', 'answers/status/problem-text.ts', 'answers/advice/room-steps.ts'],
     ...verdicts,
     store,
     'answers/advice/commands.ts',

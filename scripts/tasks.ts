@@ -41,6 +41,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     overload: onBuild('testbed/trials/overload/main.ts', 'brokers that respond to every request seconds late'),
     repair: onBuild('testbed/trials/repair/main.ts', 'an operator follows each step at once'),
     'own-connections': onBuild('testbed/trials/own-connections/main.ts', "only the exporter's connections fail"),
+    disks: onBuild('testbed/trials/disks/main.ts', 'disks that fill up, or only seem to'),
     recurring: onBuild('testbed/trials/recurring/main.ts', 'faults that come and go'),
     'early-warnings': onBuild(
       'testbed/trials/early-warnings/main.ts',
@@ -84,6 +85,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     logs: onSource('bench/logs.ts', 'throughput of the log parser'),
     month: onSource('bench/month.ts', 'growth over a simulated month'),
     page: onSource('bench/page.ts', 'time and size of each page'),
+    forecasts: onSource('bench/forecasts.ts', 'the list of what is coming, while every disk fills up'),
     peers: onBuild('bench/peers.ts', 'this exporter and kafka_exporter on a real cluster'),
     rates: onBuild('bench/rates.ts', 'how steady and how old the offsets are that Prometheus gets'),
     refresh: onSource('bench/refresh.ts', 'polling the topology and the offsets'),

@@ -151,6 +151,10 @@ tests:
           values: '1 1 0',
         }
       - {
+          series: 'kafka_ha_alert_firing{job="k",alertname="KafkaDiskAlmostFull",broker="3",log_dir="/data"}',
+          values: '1 1 0',
+        }
+      - {
           series: 'kafka_ha_alert_firing{job="k",alertname="KafkaDiskFullSoon",broker="3",log_dir="/data"}',
           values: '1 1 0',
         }
@@ -213,6 +217,7 @@ tests:
           - { labels: '{alertname="KafkaInternalTopicUnusable",severity="warning",topic="orders"}', value: 1 }
           - { labels: '{alertname="KafkaTransactionHanging",severity="warning"}', value: 1 }
           - { labels: '{alertname="KafkaLogDirOffline",severity="critical",broker="3",log_dir="/data"}', value: 1 }
+          - { labels: '{alertname="KafkaDiskAlmostFull",severity="critical",broker="3",log_dir="/data"}', value: 1 }
           - { labels: '{alertname="KafkaDiskFullSoon",severity="warning",broker="3",log_dir="/data"}', value: 1 }
           - { labels: '{alertname="KafkaCertificateExpiresSoon",severity="warning"}', value: 1 }
           - { labels: '{alertname="KafkaConsumerGroupBehind",severity="warning",consumergroup="billing"}', value: 1 }

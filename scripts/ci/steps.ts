@@ -76,6 +76,8 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['overload-zookeeper',    'all',  'paired', 'overloaded brokers on Kafka 2.6',           shell('npm run trial -- overload zookeeper-one zookeeper-all')],
   ['overload-kraft',        'all',  'paired', 'overloaded brokers with KRaft',             shell('npm run trial -- overload kraft-one kraft-all secured')],
   ['drills-lost-request',   'all',  'paired', 'lost requests to a healthy broker',         shell('npm run trial -- lost-request')],
+  ['disks-ahead',           'all',  'paired', 'a filling disk pages, harmless ones do not', root(shell('npm run trial -- disks ahead'))],
+  ['disks-crash',           'all',  'paired', 'the steps after disks have filled up',      root(shell('npm run trial -- disks crash late'))],
   ['repair-zookeeper',      'all',  'paired', 'following the steps repairs Kafka 2.6',     root(shell('npm run trial -- repair'))],
   ['repair-kraft',          'all',  'paired', 'following the steps repairs KRaft',         root(shell('npm run trial -- repair --kraft'))],
   ['own-connections',       'all',  'paired', "only the exporter's connections fail",      root(shell('npm run trial -- own-connections --minutes 4'))],

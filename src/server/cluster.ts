@@ -36,6 +36,7 @@ import { heldAlertSection } from '../outputs/state-file/alerts-section.ts'
 import { availabilitySection } from '../outputs/state-file/availability-section.ts'
 import { episodeSection } from '../outputs/state-file/episodes-section.ts'
 import { failoverSection } from '../outputs/state-file/failovers-section.ts'
+import { freeSpaceSection } from '../outputs/state-file/free-space-section.ts'
 import { groupSection } from '../outputs/state-file/groups-section.ts'
 import { outageSection } from '../outputs/state-file/snapshot.ts'
 import type { DiskSlots } from '../collect/net/disk-slots.ts'
@@ -211,6 +212,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     migrationSection(store),
     compactionSection(store),
     topicActivitySection(store, clock),
+    freeSpaceSection(store, clock),
     forRules.section,
     heldAlertSection(forRules.held),
     optionalSection(() => alerts?.section),

@@ -1,5 +1,5 @@
-/** Gives a broker a log directory that can be filled: a tmpfs, which needs root. The broker must be stopped while it is changed. */
-import { appendFileSync } from 'node:fs'
+/** Gives a broker a log directory that can be filled: a tmpfs, which needs root. The broker must be stopped while it is mounted or moved. */
+import { appendFileSync, statfsSync } from 'node:fs'
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { atExit } from '../helpers/at-exit.ts'
@@ -30,9 +30,27 @@ export class SmallDisk {
     await rm(`${data}.copy`, { recursive: true })
   }
 
+  freeBytes(cluster: Cluster): number {
+    const { bavail, bsize } = statfsSync(this.#directoryOf(cluster))
+    return bavail * bsize
+  }
+
+  /** Resizes the disk so that this much is free. The broker may run meanwhile. */
+  async leave(cluster: Cluster, freeBytes: number): Promise<void> {
+    const data = this.#directoryOf(cluster)
+    const { blocks, bavail, bsize } = statfsSync(data)
+    const size = Math.round((blocks - bavail) * bsize + freeBytes)
+    await runOrThrow('mount', ['-o', `remount,size=${size}`, data], MOUNT_DEADLINE_MS)
+  }
+
+  /** The path for a file that is not Kafka's. */
+  ballastOf(cluster: Cluster): string {
+    return join(this.#directoryOf(cluster), 'ballast')
+  }
+
   /** Fills the disk. Kafka notices at its next write. */
   fill(cluster: Cluster): void {
-    const ballast = join(this.#directoryOf(cluster), 'ballast')
+    const ballast = this.ballastOf(cluster)
     try {
       for (;;) appendFileSync(ballast, Buffer.alloc(100_000))
     } catch (error) {

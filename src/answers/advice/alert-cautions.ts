@@ -137,6 +137,7 @@ const rows: Readonly<Partial<Record<AlertName, readonly Row[]>>> = {
   KafkaBrokerUnstable: [askFirst],
   KafkaPartitionsUnderReplicated: [askFirst],
   KafkaLogDirOffline: [askFirst],
+  KafkaDiskAlmostFull: [askFirst],
   KafkaBrokerDegraded: [askBeforeAnyStop],
   KafkaQuorumLost: [noRestarts],
   KafkaPartitionLeadersUnreachable: [noRestarts],

@@ -13,6 +13,7 @@ import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
 import { brokerStep, failedDirAction, recoverBrokers, type Action, type StepReason, type Step } from './recovery.ts'
 import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
 import { degradedAdvice, stopsBroker } from './replication-faults.ts'
+import { fillingSteps } from './room-steps.ts'
 
 /** Why the restart of a broker with an offline log directory has to wait. */
 export type Deferral =
@@ -39,7 +40,6 @@ export interface DiskAdvice {
 
 /** The advice for each log directory with a problem. */
 export function diskAdvice(situation: Situation): readonly DiskAdvice[] {
-  const { brokers } = situation.judgement
   const all = logDirProblems(situation)
   const offlineOn = new Set(all.flatMap(({ broker, state }) => (state === 'filling' ? [] : [broker])))
   // Find the degraded broker that the steps stop, if any. It needs no restart for an offline log directory: it stays
@@ -51,15 +51,12 @@ export function diskAdvice(situation: Situation): readonly DiskAdvice[] {
     stopped,
   )
   return all.map((disk): DiskAdvice => {
-    const { broker, path, state, error, usableBytes } = disk
+    const { broker, path, state, error } = disk
     const step = (action: Action, reason: StepReason): Step => ({
       ...brokerStep(action, [broker], reason),
       detail: path,
     })
-    if (state === 'filling') {
-      const lastFreeBytes = brokers.get(broker)?.state === 'down' ? usableBytes : undefined
-      return { disk, steps: [{ ...step('make_room', 'disk_filling'), lastFreeBytes }], deferral: undefined }
-    }
+    if (state === 'filling') return { disk, steps: fillingSteps(situation, disk), deferral: undefined }
     const reason = state === 'full' ? 'disk_full' : 'disk_failed'
     const deferral = deferrals.get(broker)
     const starts = deferral?.until === 'in_sync' ? recoverBrokers(situation, deferral.down, 'down') : []

@@ -32,6 +32,7 @@ export const justifiedBy: Readonly<Record<Action, readonly StepReason[] | 'any'>
   replace_voter: ['new_disk'],
   elect_leader: ['no_eligible_leader'],
   reorder_replicas: ['no_eligible_leader'],
+  limit_writes: ['topic_growing'],
   remove_throttle: ['throttled'],
   raise_throttle: ['throttled'],
   start: 'any',

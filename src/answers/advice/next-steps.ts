@@ -67,6 +67,7 @@ import {
   stuckReplicaSteps,
   throttleSteps,
 } from './replication-faults.ts'
+import { withRoomFirst } from './room-steps.ts'
 import { accessStep, bySameFailure } from './connection-steps.ts'
 import { firstToStart } from '../../engine/questions/what-if/start-order.ts'
 import {
@@ -227,6 +228,7 @@ const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
   },
   broker_down: { plan: together((situation, brokers) => recoverBrokers(situation, brokers, 'down')), cautions: none },
   log_dir_offline: { plan: logDirs, cautions: ofLogDir },
+  disk_almost_full: { plan: logDirs, cautions: none },
   disk_filling: { plan: logDirs, cautions: none },
   replicas_offline: { plan: logDirs, cautions: ofLogDir },
   broker_unstable: { plan: ofUnstable, cautions: none },
@@ -284,8 +286,8 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
       return {
         kind,
         ...plan,
-        steps: withLookFromOutside(situation, withMetadataFirst(situation, steps)).map((step) =>
-          withinEvidence(situation, step),
+        steps: withLookFromOutside(situation, withMetadataFirst(situation, withRoomFirst(situation, steps))).map(
+          (step) => withinEvidence(situation, step),
         ),
       }
     })

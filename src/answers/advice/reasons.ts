@@ -37,6 +37,7 @@ import {
   throttleWords,
   unlessRequestIsStuck,
 } from './replication-text.ts'
+import { unknownDiskWords, writerWords } from './room-steps.ts'
 import { caution } from './sentences.ts'
 import { failedElectionText } from './start-text.ts'
 import {
@@ -425,6 +426,11 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
     words: (step) => (step.action === 'wait' ? holdWords(step) : noSafeOrderWords(step)),
   },
   disk_filling: { why: 'A full disk takes its log directory offline.', words: plainAction },
+  disk_unknown: {
+    why: "Another broker's disk is full or nearly full, and replicas grow alike.",
+    words: unknownDiskWords,
+  },
+  topic_growing: { why: 'New room lasts only if the growth stops.', words: writerWords },
   disk_full: { why: 'The disk filled up, and Kafka retries a log directory only at startup.', words: plainAction },
   disk_failed: {
     why: 'A log directory failed, and Kafka retries it only at startup.',

@@ -48,6 +48,8 @@ export type Action =
   /** Like `stop`, but with SIGKILL, because a clean shutdown would hang. */
   | 'kill'
   | 'wait'
+  /** Stop or slow down the producers of a topic. */
+  | 'limit_writes'
   | 'make_room'
   | 'replace_disk'
   /** The server exited for a cause that must be fixed before it is started again. */
@@ -155,6 +157,10 @@ export type StepReason =
   | 'disputed'
   | 'not_registered'
   | 'disk_filling'
+  /** The broker is down, the exporter has never seen its free space, and another broker's disk is full or nearly so. */
+  | 'disk_unknown'
+  /** The topic's growth fills a disk. */
+  | 'topic_growing'
   | 'certificate'
   /** A certificate in the server's chain has expired, or is not valid yet. */
   | 'certificate_expired'
@@ -208,6 +214,8 @@ export interface Step {
   readonly unconfirmed?: readonly number[]
   /** The free space on the disk when the broker last answered. */
   readonly lastFreeBytes?: number | undefined
+  /** For a disk that is filling up, but has some room left. */
+  readonly hasRoomLeft?: boolean
   /** The brokers that must answer before the targets may be started. */
   readonly after?: readonly number[]
   /** The exporter has no address at which to probe some target, so its process may be running. */

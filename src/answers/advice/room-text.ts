@@ -1,16 +1,54 @@
 /** Says what fills a disk, and how to make room on it. */
-import { brokers, bytesText, list, truncate } from '../../model/text/text.ts'
+import { brokers, bytesText, durationText, list, truncate } from '../../model/text/text.ts'
 import { diskUsage, type Storage } from '../../engine/questions/brokers/disk-usage.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import type { DiskForecast } from '../../engine/subjects/disks/forecast.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { idsOf, type Step } from './recovery.ts'
+import { directoryText } from './step-words.ts'
 
 /** The most disks that one text covers, the most urgent first. In the numbered list, each step has its own text. */
 const maxDisks = 3
 
 const nameOf = ({ topic }: { readonly topic: string }): string => truncate(topic, 80)
 
-export function usageSentences(situation: Situation, { broker, path }: DiskProblem): readonly string[] {
+const rateText = (bytesPerSecond: number): string => `${bytesText(bytesPerSecond)}/s`
+
+export interface FillingText {
+  readonly clause: string
+  readonly causes: readonly string[]
+  readonly figures: readonly string[]
+}
+
+/** Says when a disk will be full, what drives that, and how much is free. */
+export function fillingText(situation: Situation, disk: DiskProblem): FillingText {
+  const { broker, path, usableBytes, totalBytes, fullAt, forecast } = disk
+  const name = `the disk of broker ${broker}${directoryText(path)}`
+  if (situation.judgement.brokers.get(broker)?.state === 'down') {
+    const state = disk.isNearlyFull === true ? 'nearly full' : 'filling up'
+    return { clause: `${name} was ${state} when the broker last answered`, causes: [], figures: [] }
+  }
+  const ofTotal = totalBytes === undefined ? '' : ` of ${bytesText(totalBytes)}`
+  const figures = usableBytes === undefined ? [] : [`Broker ${broker} has ${bytesText(usableBytes)}${ofTotal} free.`]
+  if (fullAt === undefined || forecast === undefined)
+    return { clause: `${name} is nearly full`, causes: [], figures: [...figures, ...usageSentences(situation, disk)] }
+  const seconds = Math.round((fullAt - situation.at.wall) / 1_000)
+  const when = seconds < 60 ? 'within a minute' : `in about ${durationText(Math.max(120, seconds))}`
+  const usage = forecast.topics.length === 0 ? usageSentences(situation, disk) : []
+  return { clause: `${name} will be full ${when}`, causes: [growthSentence(forecast)], figures: [...figures, ...usage] }
+}
+
+function growthSentence({ driver, topics, bytesPerSecond }: DiskForecast): string {
+  if (driver === 'copying') return 'The replicas that are being copied to it do not fit.'
+  if (driver === 'other_files')
+    return `Files other than this broker's log segments fill it at ${rateText(bytesPerSecond)}.`
+  const [first, ...others] = topics
+  if (first === undefined) return `It fills at ${rateText(bytesPerSecond)}.`
+  const more = others.map((each) => `${nameOf(each)} by ${rateText(each.bytesPerSecond)}`)
+  return `Topic ${list([`${nameOf(first)} grows by ${rateText(first.bytesPerSecond)}`, ...more])}.`
+}
+
+function usageSentences(situation: Situation, { broker, path }: DiskProblem): readonly string[] {
   const { topics = [], otherBytes } = diskUsage(situation, broker, path) ?? {}
   const named = list(topics.map((each) => `${nameOf(each)} (${bytesText(each.bytes)})`))
   return [
@@ -70,10 +108,14 @@ export function roomSentences(steps: readonly Step[], situation: Situation): rea
   const disks = steps.filter(({ action }) => action === 'make_room').slice(0, maxDisks)
   const usages = disks.flatMap((step) => diskUsage(situation, idsOf(step)[0] ?? -1, step.detail ?? '') ?? [])
   if ((isManaged ? disks : usages).length === 0) return []
-  const hasOtherFiles = usages.some(({ otherBytes }) => otherBytes !== undefined)
+  const drivers = situation.judgement.disks
+    .filter(({ broker, path }) => disks.some((step) => idsOf(step).includes(broker) && step.detail === path))
+    .map(({ forecast }) => forecast?.driver)
+  const hasOtherFiles = drivers.includes('other_files') || usages.some(({ otherBytes }) => otherBytes !== undefined)
   const move = reassignments === 'no' || hasOtherFiles ? '' : ', or move partitions to another disk'
   const topics = usages.flatMap((usage) => usage.topics)
   return [
+    ...(drivers.includes('copying') ? ['If a reassignment adds the replicas, cancel it.'] : []),
     isManaged ? "Increase the brokers' storage in the provider's console." : `You can enlarge the volume${move}.`,
     ...(hasOtherFiles && !isManaged
       ? ['Look for other files on the volume, but delete nothing inside a log directory.']

@@ -9,6 +9,7 @@ export const stepHeadings: Readonly<Record<Action, string>> = {
   stop: 'Stop or kill',
   kill: 'Stop or kill',
   wait: 'Wait',
+  limit_writes: 'Limit the writes',
   make_room: 'Make room',
   replace_disk: 'Replace the disk',
   repair: 'Repair',

@@ -46,6 +46,7 @@ export const actionPhrases: Readonly<Record<Action, string | ((targets: string, 
   kill: 'kill',
   wait: 'wait for',
   check_broker: 'check',
+  limit_writes: () => 'stop or limit the producers',
   make_room: (targets, step) =>
     `make room on ${targets}, whose disk ${fullnessText(step)}${directoryText(step.detail)}`,
   replace_disk: (targets, { detail }) => `repair or replace the disk of ${targets}${directoryText(detail)}`,
@@ -75,8 +76,9 @@ export function repairedBy(fix: (broker: string) => string): (step: Step) => Cla
   return (step) => (step.action === 'repair' ? { clause: fix(targetsText(step)), cautions: [] } : plainAction(step))
 }
 
-function fullnessText({ reason, lastFreeBytes }: Step): string {
+function fullnessText({ reason, lastFreeBytes, hasRoomLeft }: Step): string {
   if (lastFreeBytes !== undefined) return `had ${bytesText(lastFreeBytes)} left`
+  if (hasRoomLeft === true) return 'is filling up'
   return reason === 'disk_full' ? 'is full' : 'is nearly full'
 }
 

@@ -372,6 +372,7 @@ const asCause = {
   producer_id_flood: noCause,
   topic_silent: noCause,
   topic_limit_unmatched: noCause,
+  disk_almost_full: noCause,
   disk_filling: noCause,
   certificate_expiring: noCause,
   group_behind: noCause,

@@ -33,7 +33,9 @@ import {
   isEmptyStop,
   joiningNodes,
   noServers,
+  failingServers,
   leavingServers,
+  stoppingServers,
   withAllNames,
   terminatingServers,
 } from '../../engine/questions/what-if/processes.ts'
@@ -141,18 +143,22 @@ const premises: readonly (readonly [PremiseName, Check])[] = [
 export function judgeStop(situation: GateSituation, named: Stop, request: StopRequest = {}): StopVerdict {
   const stop = withAllNames(situation, named)
   const held = exceptServers(leavingServers(situation), stop)
+  const stopping = exceptServers(stoppingServers(situation), stop)
   const isAccepted = (objection: Objection): boolean => request.accepted?.includes(ruleOf(objection).reason) === true
   const judge = (others: Stop): readonly Premise[] => judgePremises(situation, stop, others, request)
 
   const found = judge(noServers)
-  const restart = isEmptyStop(held) && objectionsOf(found).length > 0 ? advisedRestart(situation, stop) : undefined
+  const restart = isEmptyStop(stopping) && objectionsOf(found).length > 0 ? advisedRestart(situation, stop) : undefined
   const alone = restart !== undefined || mayNeedNewAddress(situation, stop) ? found.map(withOnlyCopy) : found
-  // The servers that are leaving (in a turn, or with a terminating pod) block the stop if their absence adds an
-  // objection that the caller has not accepted.
+  // The servers that are leaving block the stop if their absence adds an objection that the caller has not accepted.
   const isBlocked = !isEmptyStop(held) && !addedObjections(alone, judge(held)).every(isAccepted)
-  const overlaps = isBlocked ? whyLeaving(situation, held) : []
+  const overlaps = isBlocked ? whyLeaving(situation, stopping) : []
+  const failing = isBlocked ? [...exceptServers(failingServers(situation), stop).brokers] : []
   const unread: readonly Objection[] = arePodsCurrent(situation, request.takenAt) ? [] : [{ cause: 'pods_unread' }]
-  const all: readonly Premise[] = [...alone, { name: 'turn', objections: [...overlaps, ...unread] }]
+  const all: readonly Premise[] = [
+    ...withFailing(alone, failing),
+    { name: 'turn', objections: [...overlaps, ...unread] },
+  ]
 
   const objections = objectionsOf(all)
   const unaccepted = objections.filter((objection) => !isAccepted(objection))
@@ -165,6 +171,14 @@ export function judgeStop(situation: GateSituation, named: Stop, request: StopRe
     accepted: objections.filter(isAccepted),
     advised: unaccepted.filter((objection) => !against.includes(objection)),
   }
+}
+
+/** Adds the objection for the brokers whose disks are about to be full to the premise `faults`. */
+function withFailing(judged: readonly Premise[], brokers: readonly number[]): readonly Premise[] {
+  if (brokers.length === 0) return judged
+  const objection: Objection = { cause: 'disk_filling', brokers: brokers.toSorted((a, b) => a - b) }
+  const others = judged.find(({ name }) => name === 'faults')?.objections ?? []
+  return [...judged.filter(({ name }) => name !== 'faults'), { name: 'faults', objections: [objection, ...others] }]
 }
 
 /** For each broker, whether it may be stopped on its own. Omits brokers that are not up or whose answer is unknown. */

@@ -343,6 +343,10 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
   just_recovered: ({ state }) => ({
     text: `the cluster has only just recovered, and ${stillFiringClause(state.recoveredAlerts ?? [])}`,
   }),
+  disk_filling: ({ brokers: names, ofBrokers }) => ({
+    text: `this stop relies on ${names}, whose ${ofBrokers('disk', 'disks')} will be full within an hour`,
+    todo: 'Follow the next steps on the status page first.',
+  }),
   slow_broker: (phrases) => ({
     text: `${phrases.brokers} ${phrases.ofBrokers('responds', 'respond')} slowly, and would get more load`,
     todo: 'Follow the next steps on the status page first.',

@@ -1,14 +1,20 @@
 /** The wording of each kind of forecast in engine/tracking/faults/forecasts.ts, and of what its check has covered. */
-import { brokers, count } from '../../model/text/text.ts'
+import { brokers, count, durationText } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { Coverage, ForecastFault, ForecastKind } from '../../engine/tracking/faults/forecasts.ts'
+import { freeSpaceOf, type FreeSpace } from '../../engine/questions/brokers/free-space.ts'
+import { minHistoryMs } from '../../engine/subjects/disks/forecast.ts'
+import { fillingSteps } from '../advice/room-steps.ts'
+import { findingOf } from '../status/problem-text.ts'
 import { findingsOfFaults, type NoticeKind } from '../status/notice-text.ts'
 
 export interface ForecastText {
   /** What will happen to which subject, when, and what drives it. */
   readonly text: string
   readonly advice: string
+  /** For a disk: the samples on which the forecast rests, oldest first. */
+  readonly freeSpace?: readonly FreeSpace[] | undefined
 }
 
 /** Whole sentences. `false` stands for a sentence that does not apply. */
@@ -24,7 +30,7 @@ export interface ForecastWording<Kind extends ForecastKind> {
 
 /** Words a forecast as the status does, for a kind with `shows: 'text'`. */
 function asNotice<Kind extends NoticeKind>(fault: ShownFault<Kind>, state: State): ForecastText {
-  const [{ text, advice } = { text: '', advice: '' }] = findingsOfFaults(state, [fault as ShownFault<NoticeKind>])
+  const [{ text, advice } = { text: '', advice: '' }] = findingsOfFaults(state, [fault])
   return { text, advice }
 }
 
@@ -35,7 +41,35 @@ const producerIdGaps = {
   measuring: 'the exporter has not yet watched it for 9 minutes',
 }
 
+const ofDiskSpace: ForecastWording<'disk_almost_full' | 'disk_filling'> = {
+  forecast: ({ kind, brokers: ids, detail: disk }, state) => {
+    const { text, advice } = findingOf(state, { kind, brokers: ids, disk, steps: fillingSteps(state, disk) }, false)
+    return { text, advice, freeSpace: freeSpaceOf(state, disk) }
+  },
+  coverage: (coverage) => {
+    if (coverage === undefined) return { checked: [], unchecked: [] }
+    const { measured, watchedMs, withoutFreeSpace, withoutDirectories, unread } = coverage
+    const ofBrokers = (ids: readonly number[], why: string) => ids.length > 0 && `The disks of ${brokers(ids)}: ${why}.`
+    const watched = `the exporter has watched for only ${durationText(Math.round(watchedMs / 1_000))}`
+    return {
+      checked: [measured > 0 && `The free space of ${measured} log ${measured === 1 ? 'directory' : 'directories'}.`],
+      unchecked: [
+        ofBrokers(withoutFreeSpace, 'Kafka reports free space only from 3.3 on'),
+        ofBrokers(
+          withoutDirectories,
+          'DescribeLogDirs is not offered, or the exporter lacks the ACL Describe on the cluster',
+        ),
+        ofBrokers(unread, 'there is no current report'),
+        watchedMs < minHistoryMs.day &&
+          `Whether a disk fills within ${watchedMs < minHistoryMs.hour ? 'an hour' : 'a day'}: ${watched}.`,
+      ],
+    }
+  },
+}
+
 export const forecastWordings: { readonly [Kind in ForecastKind]: ForecastWording<Kind> } = {
+  disk_almost_full: ofDiskSpace,
+  disk_filling: ofDiskSpace,
   compaction_stopped: {
     forecast: asNotice,
     coverage: ({ compared, uncompared, followsLogs }) => ({

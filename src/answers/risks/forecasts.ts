@@ -7,6 +7,7 @@ import {
   coverageOf,
   forecastKinds,
   forecastsOf,
+  type Coverage,
   type ForecastFault,
   type ForecastKind,
 } from '../../engine/tracking/faults/forecasts.ts'
@@ -52,17 +53,18 @@ function statusOf<Kind extends ForecastKind>(fault: ForecastFault<Kind>, state: 
 }
 
 /** `in 12 min`, for a badge or the start of a line. */
-export function timeLeftText({ secondsLeft }: ForecastStatus): string {
-  if (secondsLeft === undefined) return 'time not known'
+export function timeLeftText({ secondsLeft }: Pick<ForecastStatus, 'secondsLeft'>): string {
+  if (secondsLeft === undefined) return 'no date'
   return secondsLeft === 0 ? 'now' : `in ${durationText(secondsLeft)}`
 }
 
 /** What the forecasts have checked and what they could not, as sentences. */
 export function forecastCoverageOf(state: State): { checked: readonly string[]; unchecked: readonly string[] } {
-  const textOf = <Kind extends ForecastKind>(kind: Kind): CoverageText =>
-    forecastWordings[kind].coverage(coverageOf(state, kind), state)
-  const texts = forecastKinds.map(textOf)
+  const textOf = <Kind extends ForecastKind>(kind: Kind, coverage: Coverage<Kind>): CoverageText =>
+    forecastWordings[kind].coverage(coverage, state)
+  const texts = forecastKinds.map((kind) => textOf(kind, coverageOf(state, kind)))
+  // Kinds that share a check have the same sentences.
   const sentences = (key: keyof CoverageText): readonly string[] =>
-    texts.flatMap((text) => text[key]).filter((text) => text !== false)
+    [...new Set(texts.flatMap((text) => text[key]))].filter((text) => text !== false)
   return { checked: sentences('checked'), unchecked: sentences('unchecked') }
 }

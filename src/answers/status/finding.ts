@@ -4,6 +4,7 @@
 
 import type { Problem } from '../advice/next-steps.ts'
 import type { Step } from '../advice/recovery.ts'
+import { forecastKinds } from '../../engine/tracking/faults/forecasts.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
 import { severities, type Severity } from '../../engine/records/faults.ts'
 
@@ -45,6 +46,13 @@ export interface Wording {
 export function publicFinding({ severity, text, advice, runbook }: TypedFinding): Finding {
   return { severity, text, advice, runbook }
 }
+
+/** Whether a finding is about what is coming. Even a critical one does not affect clients yet. */
+export function isForecast({ kind }: TypedFinding): boolean {
+  return forecastKinds.some((each) => each === kind)
+}
+
+export const isOutage = (finding: TypedFinding): boolean => finding.severity === 'critical' && !isForecast(finding)
 
 export function worstFirst<Each extends Finding>(findings: readonly Each[]): readonly Each[] {
   return findings.toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity))

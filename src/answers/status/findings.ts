@@ -8,7 +8,7 @@ import { adviceOf } from '../advice/step-text.ts'
 import type { State } from '../../engine/store.ts'
 import { faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
 import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
-import { worstFirst, type Finding, type TypedFinding } from './finding.ts'
+import { isForecast, isOutage, worstFirst, type Finding, type TypedFinding } from './finding.ts'
 import { largestOutageFirst } from './headline-order.ts'
 import { errorClause, errorFindingsOf } from './logged-errors.ts'
 import { marginSuffix } from './margin-text.ts'
@@ -26,10 +26,11 @@ export function findingsOf(state: State, option = asFlag): readonly TypedFinding
   const isCalm = faults.every(({ kind, severity }) => severity === 'note' || kind === 'recovered')
   // Maintenance and a recovery come last, so that they never hide another warning.
   const planned = faults.filter(({ kind }) => kind === 'maintenance' || kind === 'recovered')
-  const found = [...faults.filter((each) => !planned.includes(each)), ...(isCalm ? lostMargin(state) : [])]
+  // What has happened comes before what is coming.
+  const present = faults.filter((each) => !planned.includes(each) && !isForecast(each))
+  const found = [...present, ...(isCalm ? lostMargin(state) : []), ...faults.filter(isForecast)]
   const errors = errorFindingsOf(state, found)
-  const isOutage = found.some(({ severity }) => severity === 'critical')
-  const setup = isOutage ? [] : unlistedZookeeperNotes(state, option)
+  const setup = found.some(isOutage) ? [] : unlistedZookeeperNotes(state, option)
   return worstFirst([...found, ...errors, ...planned, ...remarksOf(state), ...setup]).slice(0, maxFindings)
 }
 
@@ -70,8 +71,8 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
     return [...leading.map((finding) => (finding === noAccess ? explained : finding)), ...quorums, ...trailing]
   }
   const plain = problems.map((problem) => findingOf(state, problem, false, option))
-  const isUncertain = ({ kind, severity }: TypedFinding): boolean =>
-    severity === 'critical' || severity === 'unknown' || kind === 'min_isr_unread' || kind === 'cannot_connect'
+  const isUncertain = (each: TypedFinding): boolean =>
+    isOutage(each) || each.severity === 'unknown' || each.kind === 'min_isr_unread' || each.kind === 'cannot_connect'
   const serves = ![...plain, ...trailing].some(isUncertain)
   const worded = serves ? problems.map((problem) => findingOf(state, problem, true, option)) : plain
   const ordered = largestOutageFirst(state, withoutRepeatedSteps(worded))

@@ -149,7 +149,8 @@ function explain(state: State, id: number, kind: BrokerCondition['kind'], lag: R
   const problem = kind === 'disk' ? state.judgement.disks.find(({ broker }) => broker === id) : undefined
   // Leave the state out of the detail, because the tile already shows the word `down`.
   if (problem === undefined) return { detail: brokerText(state, id, { omitsState: kind !== 'maintenance' }) }
-  if (problem.state === 'filling') return { detail: problem.path }
+  if (problem.state === 'filling')
+    return { ...(problem.isNearlyFull !== true && { word: 'disk filling up' }), detail: problem.path }
   return { word: `disk ${problem.state}`, detail: `Log directory ${problem.path} is offline` }
 }
 

@@ -17,9 +17,8 @@ import { exitingVotersText } from '../advice/exiting-voter-steps.ts'
 import { adviceOf, runningText } from '../advice/step-text.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import { serversIn, serverListText } from '../../model/records/turns.ts'
-import { brokers, bytesText, count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
-import { usageSentences } from '../advice/room-text.ts'
-import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import { brokers, count, list, records, capitalize, truncate } from '../../model/text/text.ts'
+import { fillingText } from '../advice/room-text.ts'
 import { faultsOf, severityAbout, shownFaults } from '../../engine/tracking/faults/faults.ts'
 import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
 import { restartingPodsOf } from './restarting-pods.ts'
@@ -99,6 +98,12 @@ export const quorumHas = { zookeeper: 'ZooKeeper has', kraft: "Kafka's controlle
 const offlineLogDir: ProblemText = (_, { disk }) => ({
   text: disk === undefined ? '' : `${capitalize(offlineDirClause(disk))}.`,
 })
+
+const fillingDisk: ProblemText = (situation, { disk, serves }) => {
+  if (disk === undefined) return { text: '' }
+  const { clause, causes, figures } = fillingText(situation, disk)
+  return { text: [serves ? `Serving, but ${clause}.` : `${capitalize(clause)}.`, ...causes], figures }
+}
 
 const ofMigration: ProblemText = (situation, { migration }) => ({
   text: migration === undefined ? '' : migrationSentence(migration, situation),
@@ -278,9 +283,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   }),
   log_dir_offline: offlineLogDir,
   replicas_offline: offlineLogDir,
-  disk_filling: (situation, { disk }) => ({
-    text: disk === undefined ? '' : [fillingText(situation, disk), ...usageSentences(situation, disk)],
-  }),
+  disk_almost_full: fillingDisk,
+  disk_filling: fillingDisk,
   catching_up: (situation, { steps, serves }) => {
     if (steps.length === 0) {
       const text = degraded(situation, serves, `${underReplicatedClause(situation)}.`)
@@ -424,14 +428,4 @@ export function noFailoverText(situation: Situation): string {
     degradedAdvice(situation).every(({ leads, leaderWrites }) => leads === 0 || leaderWrites === 'succeed')
   const effect = judgement.brokers.size === 1 ? 'topics and leaders cannot change' : 'failover is impossible'
   return areLeadersUp && !areWritesStalled && doWritesProgress ? `Kafka is serving, but ${effect}` : capitalize(effect)
-}
-
-function fillingText({ judgement }: Situation, disk: DiskProblem): string {
-  const { broker, path, usableBytes, totalBytes, fullInMs } = disk
-  const name = `The disk of ${path} on broker ${broker}`
-  if (judgement.brokers.get(broker)?.state === 'down') return `${name} was nearly full when the broker last answered.`
-  const ofTotal = totalBytes === undefined ? '' : ` of ${bytesText(totalBytes)}`
-  const free = usableBytes === undefined ? '' : ` ${bytesText(usableBytes)}${ofTotal} are free.`
-  if (fullInMs === undefined) return `${name} is nearly full.${free}`
-  return `At the current rate, the disk of ${path} on broker ${broker} will be full in about ${durationText(Math.round(fullInMs / 1_000))}.${free}`
 }

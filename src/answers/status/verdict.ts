@@ -1,6 +1,6 @@
 /** The headline of the status as one word, for dashboards. */
 import type { State } from '../../engine/store.ts'
-import type { TypedFinding } from './finding.ts'
+import { isOutage, type TypedFinding } from './finding.ts'
 import { findingsOf } from './findings.ts'
 
 /** The possible verdicts. The index of each is its value in `kafka_ha_verdict`, so the order must never change. */
@@ -46,8 +46,10 @@ export function verdictOf(state: State): Verdict | undefined {
   return verdicts.findLast((verdict) => worst.includes(verdict))
 }
 
-function verdictOfFinding({ kind, severity }: TypedFinding): Verdict {
-  if (severity === 'critical') return outages[kind] ?? 'critical'
+/** A critical forecast is the verdict `warning`, because `critical` and all verdicts above it say that clients are affected. */
+function verdictOfFinding(finding: TypedFinding): Verdict {
+  const { kind } = finding
+  if (isOutage(finding)) return outages[kind] ?? 'critical'
   if (kind === 'records_truncated' || kind === 'canary_records_lost') return 'records_lost'
   return kind === 'maintenance' ? kind : 'warning'
 }

@@ -9,6 +9,7 @@ import { failed } from '../../model/helpers/result.ts'
 import { asReported } from '../../model/facts/topology.ts'
 import { answeringBrokers } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
+import { ContentSums } from './log-dir-contents.ts'
 import { SizeSums } from './size-sums.ts'
 import { inSlices, requestMarginMs, type Poll, type Source } from './source.ts'
 import { UploadWatch } from './uploads.ts'
@@ -46,6 +47,7 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
     const cordoned = new Set<number>()
     const unsupported = new Set<number>()
     const sums = view.topology && new SizeSums(asReported(view.topology.value).partitions)
+    const contents = view.topology && new ContentSums(asReported(view.topology.value).partitions)
     await Promise.all(
       brokers.map(async ({ id, address, text }) => {
         const request = (call: typeof describeLogDirsCall) =>
@@ -83,6 +85,7 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
               })),
           )
           if (sums !== undefined && hasSizes) await inSlices(this.setup.counters, sums.add(id, online))
+          if (contents !== undefined && hasSizes) await inSlices(this.setup.counters, contents.add(id, online))
         }
       }),
     )
@@ -95,6 +98,7 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
       brokers: found,
       sizes,
       largest,
+      contents: sizes && contents?.finish(sizes),
       ...(cordoned.size > 0 && { cordoned }),
       ...(unsupported.size > 0 && { unsupported }),
     }

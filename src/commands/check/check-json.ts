@@ -13,6 +13,7 @@ import type {
   Status,
   StepStatus,
 } from '../../answers/status/status-json.ts'
+import type { ForecastStatus } from '../../answers/risks/forecasts.ts'
 import type { Denied } from '../../engine/questions/readiness.ts'
 
 /** After a usage error or an internal error, the output has only these keys. */
@@ -44,6 +45,8 @@ export interface CheckResult extends CheckVerdict {
   readonly reassignment?: Status['reassignment']
   /** Present with --migration, on a ZooKeeper cluster or during its migration. */
   readonly migrationConditions?: readonly CheckedCondition[]
+  /** What is coming, soonest first. Each is also among the findings. */
+  readonly forecasts: readonly ForecastStatus[]
   /** What would make the next failure worse, worst first. Absent without the cluster's metadata. */
   readonly risks?: readonly CheckedRisk[] | undefined
   /** The fixes of all risks, in a safe order. */
@@ -54,6 +57,8 @@ export interface CheckResult extends CheckVerdict {
   readonly setup?: string | undefined
   /** What ZooKeeper's whitelist hides, and the line for zoo.cfg. Absent if nothing is hidden, or ZooKeeper is not listed. */
   readonly whitelist?: string | undefined
+  /** What was checked for risks, as sentences. */
+  readonly checked: readonly string[]
   /** What the check could not find out, as sentences. */
   readonly notKnown: readonly string[]
   /**

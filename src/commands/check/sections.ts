@@ -31,16 +31,20 @@ const hasItems = ({ items }: CheckSection): boolean => items.length > 0
 export const joined = (...sentences: readonly string[]): string => sentences.filter((text) => text !== '').join(' ')
 
 export function allSections(result: CheckResult): readonly CheckSection[] {
-  const { findings, risks, steps, notKnown } = result
+  const { findings, forecasts, risks, steps, checked, notKnown } = result
   const notes = findings.filter(({ severity }) => severity === 'note')
   const explained = (risk: CheckedRisk): Item => ({ text: riskLine(risk), details: [risk.effect, `Fix: ${risk.fix}`] })
   return [
     ...adviceSections(result),
     ...migrationSections(result),
     ...affectedSections(result, Infinity),
+    { title: 'What is coming', items: forecasts.map(({ text }) => plain(text)) },
     {
       title: 'Risks',
-      items: risks?.length === 0 ? [plain('None found in what could be read.')] : (risks ?? []).map(explained),
+      items:
+        risks?.length === 0 && forecasts.length === 0
+          ? [plain('None found in what could be read.')]
+          : (risks ?? []).map(explained),
     },
     {
       title: 'Fixes, in this order',
@@ -50,6 +54,7 @@ export function allSections(result: CheckResult): readonly CheckSection[] {
     planSection(result),
     setupSection(result),
     { title: 'Good to know', items: notes.map(({ text, advice }) => plain(joined(text, advice))) },
+    { title: 'Checked', items: checked.map(plain) },
     { title: 'Not known', items: notKnown.map(plain) },
   ].filter(hasItems)
 }

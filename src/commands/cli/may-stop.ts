@@ -30,7 +30,8 @@ turn (a restart lock): the exporter answers other callers as if these servers we
                        early if waiting cannot help.
   --accept=REASON      Accept a risk that the answer lists. May be repeated. One of: single-replica,
                        strict-min-isr, small-quorum, hidden-topics, moving, starting, only-copy, offline-replicas,
-                       unreachable, unproven-quorum, cut-off, loading, open-fault, unchecked-migration.
+                       unreachable, unproven-quorum, cut-off, loading, open-fault, disk-filling,
+                       unchecked-migration.
   --force              Take the turn despite a no, and print the impact. A forced turn is logged and silences no
                        alerts. With --wait, the turn is forced only if waiting brings no yes.
   --turn=5m            Maximum duration of the turn. It ends earlier once every server has restarted.

@@ -58,7 +58,8 @@ export function brokerCondition(situation: Watched, id: number): BrokerCondition
   if (broker.newConnectionFailure !== undefined) return { kind: 'no_new_connections', level: 'warning' }
   if (broker.isFenced) return { kind: 'fenced', level: 'warning' }
   const disk = judgement.disks.find((problem) => problem.broker === id)
-  if (disk !== undefined) return { kind: 'disk', level: disk.state === 'filling' ? 'warning' : 'critical' }
+  if (disk !== undefined)
+    return { kind: 'disk', level: disk.state === 'filling' && disk.forecast?.pages !== true ? 'warning' : 'critical' }
   if ((judgement.outOfSync?.get(id)?.dropped ?? 0) > 0) {
     const isCatchingUp = judgement.degradation?.catchUp.get(id) === 'shrinking'
     return { kind: isCatchingUp ? 'catching_up' : 'out_of_sync', level: isPlanned ? 'maintenance' : 'warning' }

@@ -32,6 +32,31 @@ export interface Disks {
   readonly sizes?: Sizes | undefined
   /** The few largest topics of each online log directory, the largest first. */
   readonly largest?: readonly TopicOnDisk[] | undefined
+  /** What each online log directory holds. Absent while the topology is unknown. */
+  readonly contents?: readonly LogDirContents[] | undefined
+}
+
+/** The most topics that are listed for one directory. A topic that fills a disk is soon among the largest. */
+export const maxListedTopics = 100
+
+/** What explains the growth of a log directory: writes to its topics, or replicas that are being copied to it. */
+export interface LogDirContents {
+  readonly broker: number
+  readonly path: string
+  /** The largest first. Small topics are left out if there are many. */
+  readonly topics: readonly TopicContents[]
+  /** What the replicas outside the ISR still lack of their leaders' size. */
+  readonly bytesToCopy: number
+}
+
+export interface TopicContents {
+  readonly topic: string
+  readonly bytes: number
+  readonly replicas: number
+  /** One of the replicas is outside the ISR, or is being moved here from another directory. */
+  readonly isCopying: boolean
+  /** The size of one copy of the whole topic, on whichever brokers. Absent if a partition was not reported. */
+  readonly oneCopyBytes?: number | undefined
 }
 
 /** The replicas of one topic in one log directory. */

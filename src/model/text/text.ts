@@ -26,10 +26,11 @@ export function durationText(seconds: number): string {
 
 const byteUnits = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 
-/** `4 MiB`. */
+/** `4 MiB`, `1.5 GiB`, `120 GiB`: at least two digits, so that different sizes do not look alike. */
 export function bytesText(bytes: number): string {
   const unit = bytes < 1 ? 0 : Math.min(byteUnits.length - 1, Math.floor(Math.log2(bytes) / 10))
-  return `${Math.round(bytes / 1_024 ** unit)} ${byteUnits[unit] ?? ''}`
+  const value = bytes / 1_024 ** unit
+  return `${value < 10 && unit > 0 ? Math.round(value * 10) / 10 : Math.round(value)} ${byteUnits[unit] ?? ''}`
 }
 
 /** The time of day of an ISO timestamp: `17:31:14`. */

@@ -2,7 +2,7 @@
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import { brokers, fullList, nameText } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import type { TypedFinding } from '../../answers/status/finding.ts'
+import { isOutage, type TypedFinding } from '../../answers/status/finding.ts'
 import { marginSuffix } from '../../answers/status/margin-text.ts'
 import { affectedRows, faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
@@ -37,7 +37,7 @@ export function unaffectedText(state: State, findings: readonly TypedFinding[]):
 }
 
 function isUnaffected(state: State, findings: readonly TypedFinding[]): boolean {
-  const isUncertain = findings.some(({ kind, severity }) => severity === 'critical' || writeWarnings.includes(kind))
+  const isUncertain = findings.some((finding) => isOutage(finding) || writeWarnings.includes(finding.kind))
   // Check these counts even if the status has no finding for them, because a group's diagnosis is based on them.
   const { waiting = 0, leaderless = 0, unreachableLeader = 0 } = state.judgement.health ?? {}
   if (waiting + leaderless + unreachableLeader > 0) return false

@@ -133,8 +133,12 @@ const rows: Readonly<Record<AlertName, Row>> = {
     when: 'a broker reports a log directory as offline',
     title: (broker, path) => `offline log directory ${path} on ${broker}`,
   },
+  KafkaDiskAlmostFull: {
+    when: 'a volume will fill within an hour, by its growth in the last 15 minutes and in the last 2',
+    title: (broker, path) => `almost full disk for ${path} on ${broker}`,
+  },
   KafkaDiskFullSoon: {
-    when: 'a volume will fill within 45 minutes, or its free space is below both 1 GiB and 5 %',
+    when: 'a volume will fill within a day, or its free space is below both 1 GiB and 5 %',
     title: (broker, path) => `low disk space for ${path} on ${broker}`,
   },
   KafkaBrokerCrashLooping: {

@@ -16,6 +16,7 @@ import { marginFamilies } from './margins.ts'
 import { impactFamilies } from './impact.ts'
 import { dataLossTimestamps, truncatedRecords } from './data-loss.ts'
 import { diskFamilies, topicSizeFamily } from './disks.ts'
+import { forecastFamilies } from './forecasts.ts'
 import { logFamilies, omittedFiles } from './logs.ts'
 import { maintenanceFamily } from './maintenance.ts'
 import { podFamilies } from './pods.ts'
@@ -84,6 +85,7 @@ export function catalogue({
     ...groups.families,
     ...transactionFamilies,
     ...diskFamilies,
+    ...forecastFamilies,
     topicSizeFamily(labels),
     ...timestampFamilies,
     ...topicActivityFamilies(labels, wantsTopic),

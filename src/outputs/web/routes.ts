@@ -19,6 +19,7 @@ import {
 } from './http/page-table.ts'
 import { browserPages } from './pages/pages.ts'
 import { reloadPage, withFailedReload } from './api/reload.ts'
+import { riskListOf } from './api/risks.ts'
 import { scrapeHandler } from './api/scrape.ts'
 import { topicHandler, topicListJson } from './api/topics.ts'
 
@@ -34,6 +35,7 @@ export function clusterPages(deps: WebDeps): readonly Page[] {
     { path: '/api/v1/topic', handler: topicHandler(deps) },
     { path: '/api/v1/incidents', handler: incidents(deps) },
     { path: '/api/v1/availability', handler: availability(deps) },
+    { path: '/api/v1/risks', handler: json(() => riskListOf(deps.state())) },
     { path: '/api/v1/restart-plan', handler: restartPlan(deps) },
     { path: '/api/v1/may-stop', handler: mayStop(deps), methods: ['GET', 'HEAD', 'POST', 'DELETE'] },
     { path: '/api/v1/failover-test', handler: failoverTest(deps), methods: ['GET', 'POST', 'DELETE'] },

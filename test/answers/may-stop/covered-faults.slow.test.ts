@@ -29,6 +29,7 @@ import {
   up,
   type PartitionSpec,
 } from '../../../testbed/scenes/facts.ts'
+import { FillingDisks, flood } from '../../../testbed/scenes/filling-disks.ts'
 import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { answerTo, cluster, everywhere, on } from '../../../testbed/scenes/stops.ts'
@@ -467,6 +468,16 @@ const cases: readonly Case[] = [
   ...ofReplicas,
   ...ofCoordinators,
   ...ofFailover,
+  {
+    name: "another broker's disk will be full within the hour",
+    kinds: ['disk_almost_full'],
+    stop: 'broker=1',
+    play: function* () {
+      const scene = new FillingDisks().play(1, flood(20))
+      yield scene
+      yield scene.play(8, flood(20))
+    },
+  },
   ...ofMigration,
   ...ofMissingFacts.map((each) => ({ ...each, stop: 'broker=2' })),
 ]

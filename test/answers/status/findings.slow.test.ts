@@ -983,16 +983,6 @@ describe('what is known beyond the state of brokers', () => {
     )
   })
 
-  it('a disk that fills up', () => {
-    const disk = { broker: 2, path: '/data', state: 'filling', totalBytes: 1024 ** 4 } as const
-    const free = 80 * 1024 ** 3
-    expect(reported(known({ disks: [{ ...disk, usableBytes: free, fullInMs: 17 * 60_000 }] }))).toMatchInlineSnapshot(`
-      [
-        "At the current rate, the disk of /data on broker 2 will be full in about 17 min. 80 GiB of 1 TiB are free. -> Make room on broker 2, whose disk is nearly full (/data).",
-      ]
-    `)
-  })
-
   it('a wrong chroot in ZooKeeper', () => {
     const { state } = healthy().receives('znodes', {
       ...znodes({}),

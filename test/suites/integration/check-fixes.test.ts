@@ -13,7 +13,7 @@ import { runSubcommand } from '../../../testbed/exporter/exporter.ts'
 import { unitDirectoryOf } from '../../../testbed/servers/layout.ts'
 import { createTestTopic, TEST_TOPIC } from '../../../testbed/clients/test-topic.ts'
 import type { Cluster, ClusterOptions } from '../../../testbed/types.ts'
-import { kafkaShell } from '../../support/kafka-scripts.ts'
+import { kafkaShell } from '../../../testbed/clients/kafka-scripts.ts'
 import { patiently } from './deadline.ts'
 
 const setups: Readonly<Record<string, ClusterOptions>> = {

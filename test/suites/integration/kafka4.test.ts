@@ -19,7 +19,7 @@ import { unitDirectoryOf } from '../../../testbed/servers/layout.ts'
 import { freePorts } from '../../../testbed/helpers/ports.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
-import { kafkaShell } from '../../support/kafka-scripts.ts'
+import { kafkaShell } from '../../../testbed/clients/kafka-scripts.ts'
 import { patiently } from './deadline.ts'
 
 let cluster: Cluster

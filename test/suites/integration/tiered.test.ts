@@ -9,7 +9,7 @@ import { unitDirectoryOf } from '../../../testbed/servers/layout.ts'
 import { series } from '../../../testbed/scenes/exposition.ts'
 import { startTieredCluster, type TieredCluster } from '../../../testbed/tiered/cluster.ts'
 import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
-import { kafkaShell } from '../../support/kafka-scripts.ts'
+import { kafkaShell } from '../../../testbed/clients/kafka-scripts.ts'
 import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const kafka = process.env['TIERED_KAFKA'] ?? '4.4.0'

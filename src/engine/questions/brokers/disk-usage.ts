@@ -1,6 +1,7 @@
 /** Decides what takes the space in a log directory, and what would free it for each of its largest topics. */
 import type { TopicOnDisk } from '../../../model/facts/disks.ts'
 import type { View } from '../../../model/view.ts'
+import { logBytesOnVolume } from '../../subjects/brokers/disks.ts'
 import type { Situation } from '../../situation.ts'
 
 export type Storage =
@@ -25,7 +26,7 @@ export interface TopicDiskUsage {
 }
 
 export interface DiskUsage {
-  /** The largest first. */
+  /** The topics that grow, the fastest first. If none is known to, the largest. */
   readonly topics: readonly TopicDiskUsage[]
   /** The used space that is not in partitions. Undefined unless it is most of the used space. */
   readonly otherBytes: number | undefined
@@ -65,22 +66,28 @@ export function diskUsage({ view, judgement }: Situation, broker: number, path: 
   // Report nothing without the partitions' sizes, because all used space would look like other files.
   if (directory.sizeBytes === undefined) return undefined
   const { totalBytes = 0, usableBytes = 0 } = directory
-  // Directories that report the same volume size may share a volume.
-  const ofKafka = directories.reduce(
-    (sum, each) => sum + (each.totalBytes === totalBytes ? (each.sizeBytes ?? 0) : 0),
-    0,
-  )
+  const ofKafka = logBytesOnVolume(directories, directory) ?? 0
   const otherBytes = totalBytes - usableBytes - ofKafka
   const here =
     ofKafka < minShare * otherBytes ? [] : largest.filter((each) => each.broker === broker && each.path === path)
-  const topics = here
-    .filter(({ bytes }) => bytes >= minShare * (here[0]?.bytes ?? 0))
-    .map((each) => ({ topic: each.topic, bytes: each.bytes, ...storageOf(each, view) }))
+  const growing = judgement.disks.find((disk) => disk.broker === broker && disk.path === path)?.forecast?.topics ?? []
+  const chosen =
+    growing.length > 0
+      ? growing.map(({ topic, bytes }) => here.find((each) => each.topic === topic) ?? { topic, bytes })
+      : here.filter(({ bytes }) => bytes >= minShare * (here[0]?.bytes ?? 0))
+  const topics = chosen.map((each) => ({ topic: each.topic, bytes: each.bytes, ...storageOf(each, view) }))
   return { topics, otherBytes: otherBytes > ofKafka ? otherBytes : undefined }
 }
 
+export const isInternalTopic = (topic: string): boolean => internalName.test(topic)
+
+export function mayBeCompacted({ view: { configs } }: Situation, topic: string): boolean {
+  const config = configs?.value.topics.get(topic)
+  return config === undefined || config.isCompacted === true || configs?.value.deniedTopics.has(topic) === true
+}
+
 function storageOf(
-  { topic, backlogs = [] }: TopicOnDisk,
+  { topic, backlogs = [] }: Pick<TopicOnDisk, 'topic' | 'backlogs'>,
   { configs, service }: View,
 ): Pick<TopicDiskUsage, 'storage' | 'leaders'> {
   if (internalName.test(topic)) return { storage: 'internal' }

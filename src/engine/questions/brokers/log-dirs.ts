@@ -1,6 +1,6 @@
 /** Lists the log directories that need an operator: those that brokers report, and those that only the metadata shows. */
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
-import type { DiskProblem } from '../../subjects/brokers/disks.ts'
+import { lastLogDirs, type DiskProblem } from '../../subjects/brokers/disks.ts'
 
 /**
  * How long the controller may take to react to a change. It is long enough for a new controller to load a large
@@ -17,6 +17,11 @@ export function hasSettled({ at, history }: Situation, id: number): boolean {
 /** The paths in the broker's current report, whether online or not. */
 export function reportedLogDirs({ view }: Situation, broker: number): readonly string[] {
   return (view.disks?.value.brokers.get(broker) ?? []).map(({ path }) => path)
+}
+
+/** Whether the broker has ever reported its free space to the exporter. */
+export function isFreeSpaceKnown({ history }: Situation, broker: number): boolean {
+  return lastLogDirs(history.disks, broker).some(({ usableBytes }) => usableBytes !== undefined)
 }
 
 /** An offline directory on a broker that is down is left out, because the steps that start the broker repair it. */

@@ -67,6 +67,7 @@ export type StopReason =
   | 'turn'
   | 'terminating'
   | 'open-fault'
+  | 'disk-filling'
   | 'migration'
   | 'unchecked-migration'
 
@@ -88,6 +89,7 @@ export const acceptableReasons: readonly StopReason[] = [
   'cut-off',
   'loading',
   'open-fault',
+  'disk-filling',
   'unchecked-migration',
 ]
 
@@ -160,6 +162,7 @@ const rules = {
   open_fault: { reason: 'open-fault', answer: 'unknown' },
   unstable_server: { reason: 'open-fault', answer: 'no' },
   recurring_stalls: { reason: 'open-fault', answer: 'no' },
+  disk_filling: { reason: 'disk-filling', answer: 'no' },
   just_recovered: { reason: 'open-fault', answer: 'no' },
   slow_broker: { reason: 'open-fault', answer: 'no' },
   slow_response: { reason: 'open-fault', answer: 'unknown' },

@@ -6,6 +6,7 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import { heldServers, mergeStops, stopOf, type Stop, type ServerName } from '../../../model/records/turns.ts'
 import type { Pod } from '../../../model/facts/pods.ts'
 import type { Situation } from '../../situation.ts'
+import { isAboutToFail } from '../../subjects/brokers/disks.ts'
 import { presenceOf } from '../brokers/presence.ts'
 
 export const noServers: Stop = { brokers: new Set(), controllers: new Set(), zookeepers: new Set() }
@@ -26,13 +27,24 @@ export function withAllNames({ history, view }: Situation, stop: Stop): Stop {
 }
 
 /**
- * The servers that may stop at any moment, because they have a turn (a restart lock) or their pod is terminating. A
- * combined node is listed both as a broker and as a controller.
+ * The servers that may stop at any moment, because they have a turn (a restart lock), their pod is terminating, or
+ * their disk is about to be full. A combined node is listed both as a broker and as a controller.
  */
-export const leavingServers = memoize((situation: Situation): Stop => {
+export const leavingServers = memoize((situation: Situation): Stop =>
+  mergeStops([stoppingServers(situation), failingServers(situation)]),
+)
+
+/** The leaving servers whose stop was announced, by a turn or a terminating pod. */
+export const stoppingServers = memoize((situation: Situation): Stop => {
   const terminating = stopOf(terminatingServers(situation).map(({ server }) => server))
   return withAllNames(situation, mergeStops([heldServers(situation.turns), terminating]))
 })
+
+/** The leaving servers whose disk is about to be full. A yes must hold for the whole stop, so they count as down. */
+export function failingServers(situation: Situation): Stop {
+  const brokers = new Set(situation.judgement.disks.filter(isAboutToFail).map(({ broker }) => broker))
+  return withAllNames(situation, { ...noServers, brokers })
+}
 
 export function exceptServers(stop: Stop, others: Stop): Stop {
   const less = <Name>(names: ReadonlySet<Name>, taken: ReadonlySet<Name>): ReadonlySet<Name> =>

@@ -121,7 +121,7 @@ function lastBrokers(
 
 /**
  * Everything that the stop of one running broker would cost now. The next steps decide by this whether to recommend a
- * restart. A broker that has a turn may stop at any moment, so it is not counted on to take over partitions.
+ * restart. A broker that has a turn or an almost full disk may stop at any moment, so it is not counted on to take over partitions.
  */
 export function costsOfStopping(situation: Situation, broker: number): readonly Objection[] {
   const brokers = new Set([broker])

@@ -3,9 +3,19 @@
  * reports over time. The last report of a dead broker is kept, because it may show why the broker exited.
  */
 import type { Disks, LogDir } from '../../../model/facts/disks.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { respondingAddresses } from '../../../model/facts/liveness.ts'
 import type { View } from '../../../model/view.ts'
+import { forecastOf, type DiskForecast } from '../disks/forecast.ts'
+import {
+  nextSpace,
+  noSpaceHistory,
+  resized,
+  type SpaceHistory,
+  type SpaceReading,
+  type SpaceSample,
+} from '../disks/space-history.ts'
 import type { BrokerVerdicts } from './brokers.ts'
 import { lifecycleKey, type ServerLifecycles } from '../server-lifecycle/lifecycle.ts'
 
@@ -22,8 +32,12 @@ export interface DiskProblem {
   readonly error?: string | undefined
   readonly usableBytes: number | undefined
   readonly totalBytes: number | undefined
-  /** The time until the volume is full, at the rate of the last few minutes. */
-  readonly fullInMs?: number | undefined
+  /** Little space is left, whatever the trend. */
+  readonly isNearlyFull?: boolean
+  /** For an offline directory or a broker that is down, the last forecast. It shows what has filled the volume. */
+  readonly forecast?: DiskForecast | undefined
+  /** When the volume will be full (Unix ms). Set only while it is filling up under a running broker. */
+  readonly fullAt?: number | undefined
   /**
    * The time (Unix ms) at which the broker's log directories were last polled. Set only if the broker is down and all
    * its log directories are full or failed.
@@ -31,18 +45,18 @@ export interface DiskProblem {
   readonly brokerExitAt?: number | undefined
 }
 
-/** The free bytes of a volume at one time (`mono` ms). */
-interface FreeSpaceSample {
-  readonly at: number
-  readonly free: number
-}
-
 interface Directory {
   readonly newest: LogDir
-  /** Samples from the last minutes in which the directory was online, newest last. Empty before Kafka 3.3. */
-  readonly levels: readonly FreeSpaceSample[]
+  /** Covers the polls in which the directory was online. Empty before Kafka 3.3. */
+  readonly space: SpaceHistory
   readonly totalBytes: number | undefined
-  readonly fullInMs: number | undefined
+  readonly forecast: DiskForecast | undefined
+}
+
+export interface RestoredLows extends Pick<SpaceHistory, 'lows'> {
+  readonly broker: number
+  readonly path: string
+  readonly totalBytes: number
 }
 
 export interface DiskHistory {
@@ -51,19 +65,14 @@ export interface DiskHistory {
   readonly brokers: ReadonlyMap<number, { readonly at: Instant; readonly directories: readonly Directory[] }>
   /** The brokers that have come back since they reported an offline directory. A restart may have repaired it. */
   readonly outdated?: readonly number[]
+  /** The last day's lows from the state file. A directory starts from them at its first report. */
+  readonly restored?: readonly RestoredLows[]
 }
 
 export const noDisks: DiskHistory = { newest: undefined, brokers: new Map() }
 
-/**
- * Kafka deletes old segments every 5 minutes (`log.retention.check.interval.ms`), and their files a minute later
- * (`file.delete.delay.ms`). Only a decline in free space over a longer period shows that a volume is filling up.
- */
-const retentionCycleMs = 360_000
-/** Samples that are closer together than this are thinned out. */
-const minSampleGapMs = 15_000
-/** A volume that will be full within this time is reported. That leaves an on-call engineer time to free up space. */
-const soonMs = 45 * 60_000
+/** A broker whose volume will be full within this time counts as down for every stop, because a stop can last as long. */
+const failsWithinMs = 3_600_000
 /** The normal interval at which log directories are polled. */
 const pollGapMs = 60_000
 /** How long a running broker's disk report stays valid. The metrics show the report for the same time. */
@@ -104,36 +113,67 @@ function withReports(before: DiskHistory, { disks, knownBrokers }: View): DiskHi
   }
   const { value, at } = disks
   const brokers = new Map([...before.brokers].filter(([id]) => knownBrokers.has(id)))
+  const restoredOf = groupBy(before.restored ?? [], ({ broker }) => broker)
+  const contentsOf = groupBy(value.contents ?? [], ({ broker }) => broker)
   for (const [id, directories] of value.brokers) {
     const known = new Map(before.brokers.get(id)?.directories.map((directory) => [directory.newest.path, directory]))
-    const next = directories
-      .slice(0, maxDirectories)
-      .map((directory) => nextDirectory(known.get(directory.path), directory, at.mono))
+    const next = directories.slice(0, maxDirectories).map((directory) => {
+      const contents = contentsOf.get(id)?.find(({ path }) => path === directory.path)
+      const logBytes = logBytesOnVolume(directories, directory)
+      const earlier = withRestoredLows(known.get(directory.path), directory, restoredOf.get(id))
+      return nextDirectory(earlier, directory, { at: at.mono, logBytes, contents })
+    })
     brokers.set(id, { at, directories: next })
   }
-  return { newest: value, brokers }
+  const restored = before.restored?.filter(({ broker }) => knownBrokers.has(broker) && !value.brokers.has(broker))
+  return { newest: value, brokers, ...(restored && { restored }) }
 }
 
-function nextDirectory(before: Directory | undefined, newest: LogDir, at: number): Directory {
+function withRestoredLows(
+  before: Directory | undefined,
+  newest: LogDir,
+  restored: readonly RestoredLows[] = [],
+): Directory | undefined {
+  const saved = restored.find(({ path }) => path === newest.path)
+  if (saved === undefined) return before
+  const space = { ...(before?.space ?? noSpaceHistory), lows: saved.lows }
+  return { newest, space, totalBytes: saved.totalBytes, forecast: undefined }
+}
+
+/** The size of a broker's partitions on a directory's volume. Directories with the same volume size may share one. */
+export function logBytesOnVolume(
+  directories: readonly LogDir[],
+  { sizeBytes, totalBytes }: LogDir,
+): number | undefined {
+  if (sizeBytes === undefined) return undefined
+  return directories.reduce((sum, each) => sum + (each.totalBytes === totalBytes ? (each.sizeBytes ?? 0) : 0), 0)
+}
+
+function nextDirectory(before: Directory | undefined, newest: LogDir, reading: Omit<SpaceReading, 'free'>): Directory {
   const { usableBytes: free, totalBytes = before?.totalBytes } = newest
-  // If the volume's size has more than halved, the directory has moved. Discard its samples, because the drop in free
-  // space is not data growth. The size of a ZFS dataset changes too, but gradually.
-  const hasMoved = totalBytes !== undefined && totalBytes < (before?.totalBytes ?? 0) / 2
-  const known = hasMoved ? [] : (before?.levels ?? [])
-  if (!newest.isOnline || free === undefined) return { newest, levels: known, totalBytes, fullInMs: undefined }
-  const [secondLast, last] = [known.at(-2), known.at(-1)]
-  const isClose = last !== undefined && secondLast !== undefined && last.at - secondLast.at < minSampleGapMs
-  const kept = (isClose ? known.slice(0, -1) : known).filter((sample) => at - sample.at <= 2 * retentionCycleMs)
-  const levels = [...kept, { at, free }]
-  return { newest, levels, totalBytes, fullInMs: soonFullIn(levels) }
+  const known = spaceAtSize(before, totalBytes)
+  if (!newest.isOnline) return { newest, space: known, totalBytes, forecast: before?.forecast }
+  if (free === undefined) return { newest, space: known, totalBytes, forecast: undefined }
+  const space = nextSpace(known, { ...reading, free })
+  return { newest, space, totalBytes, forecast: forecastOf(space, totalBytes, before?.forecast) }
+}
+
+/**
+ * The earlier samples, for a volume that now has this size. If the size has more than halved, the directory has moved,
+ * and they say nothing about it. The size of a ZFS dataset changes too, but gradually, and that is no resize.
+ */
+function spaceAtSize(before: Directory | undefined, totalBytes: number | undefined): SpaceHistory {
+  if (before?.totalBytes === undefined || totalBytes === undefined) return before?.space ?? noSpaceHistory
+  if (totalBytes < before.totalBytes / 2) return noSpaceHistory
+  return totalBytes > 1.02 * before.totalBytes ? resized(before.space, totalBytes - before.totalBytes) : before.space
 }
 
 /** A broker's log directories as last reported, each with its last known free space. Written to the state file. */
 export function lastLogDirs({ brokers }: DiskHistory, broker: number): readonly LogDir[] {
-  return (brokers.get(broker)?.directories ?? []).map(({ newest, levels, totalBytes }) => ({
+  return (brokers.get(broker)?.directories ?? []).map(({ newest, space, totalBytes }) => ({
     ...newest,
     totalBytes,
-    usableBytes: levels.at(-1)?.free,
+    usableBytes: space.recent.at(-1)?.free,
   }))
 }
 
@@ -144,8 +184,8 @@ export function withRestoredLogDirs(
   at: Instant,
 ): DiskHistory {
   const directoryOf = (newest: LogDir): Directory => {
-    const levels = newest.usableBytes === undefined ? [] : [{ at: at.mono, free: newest.usableBytes }]
-    return { newest, levels, totalBytes: newest.totalBytes, fullInMs: undefined }
+    const recent = newest.usableBytes === undefined ? [] : [{ at: at.mono, free: newest.usableBytes, copied: 0 }]
+    return { newest, space: { ...noSpaceHistory, recent }, totalBytes: newest.totalBytes, forecast: undefined }
   }
   const brokers = [...restored].map(([id, dirs]) => [id, { at, directories: dirs.map(directoryOf) }] as const)
   return { ...history, brokers: new Map([...brokers, ...history.brokers]) }
@@ -167,56 +207,63 @@ export function judgeDisks(
     if (state === undefined || (state !== 'down' && !isFresh)) continue
     const { dirErrors = [] } = lifecycles?.get(lifecycleKey({ kind: 'broker', id: String(broker) })) ?? {}
     const problems = directories.flatMap((directory): readonly DiskProblem[] => {
-      const { newest, levels, totalBytes, fullInMs } = directory
+      const { newest, space, totalBytes, forecast } = directory
       const errors = dirErrors.filter(({ detail }) => `${detail}/`.startsWith(`${newest.path}/`))
       const isFullByLog = errors.some(({ cause }) => cause === 'disk_full')
       const judged = judgeDirectory(directory, state === 'down', isFullByLog)
       if (judged === undefined) return []
-      const known = { broker, path: newest.path, state: judged, usableBytes: levels.at(-1)?.free, totalBytes }
-      return [{ ...known, error: errors[0]?.error, ...(judged === 'filling' && state !== 'down' && { fullInMs }) }]
+      const isFilling = judged === 'filling' && state !== 'down'
+      return [
+        {
+          broker,
+          path: newest.path,
+          state: judged,
+          error: errors[0]?.error,
+          usableBytes: space.recent.at(-1)?.free,
+          totalBytes,
+          isNearlyFull: isBelow(directory, nearlyFull),
+          forecast,
+          fullAt: isFilling && forecast !== undefined ? at.wall + Math.round(forecast.fullInMs) : undefined,
+        },
+      ]
     })
     const lost = problems.filter((problem) => problem.state !== 'filling')
     const hasNoDirectoryLeft = state === 'down' && lost.length === directories.length
     found.push(...(hasNoDirectoryLeft ? problems.map((problem) => ({ ...problem, brokerExitAt: at.wall })) : problems))
   }
-  return found.sort((a, b) => urgency[a.state] - urgency[b.state] || (a.fullInMs ?? 0) - (b.fullInMs ?? 0))
+  // A volume that is nearly full and steady comes after those that are filling up.
+  const timeOf = ({ fullAt }: DiskProblem): number => fullAt ?? Number.MAX_SAFE_INTEGER
+  return found.sort((a, b) => urgency[a.state] - urgency[b.state] || timeOf(a) - timeOf(b))
 }
 
-function judgeDirectory(
-  { newest, levels, totalBytes, fullInMs }: Directory,
-  isDown: boolean,
-  isFullByLog: boolean,
-): DiskProblem['state'] | undefined {
-  const free = levels.at(-1)?.free
-  // Whether the free space is below both limits. False if the free space is unknown. If the size of the volume is
-  // unknown, only the limit in bytes is checked.
-  const isBelow = ({ bytes, share }: typeof nearlyFull): boolean =>
-    free !== undefined && free <= bytes && (totalBytes === undefined || free <= share * totalBytes)
-  const isFilledUp = (): boolean => timeLeft(levels.at(-2), levels.at(-1)) <= pollGapMs || isFullByLog
-  if (!newest.isOnline) return isBelow(nearlyFull) || isFilledUp() ? 'full' : 'failed'
-  if (isDown && (isBelow(nothingLeft) || isFilledUp())) return 'full'
+/** Whether the directory of a running broker will be full so soon that no stop may rely on the broker. */
+export function isAboutToFail({ fullAt, forecast }: DiskProblem): boolean {
+  return fullAt !== undefined && forecast !== undefined && (forecast.pages || forecast.fullInMs < failsWithinMs)
+}
+
+/**
+ * Whether the free space is below both limits. False if the free space is unknown. If the size of the volume is
+ * unknown, only the limit in bytes is checked.
+ */
+function isBelow({ space, totalBytes }: Directory, { bytes, share }: typeof nearlyFull): boolean {
+  const free = space.recent.at(-1)?.free
+  return free !== undefined && free <= bytes && (totalBytes === undefined || free <= share * totalBytes)
+}
+
+function judgeDirectory(directory: Directory, isDown: boolean, isFullByLog: boolean): DiskProblem['state'] | undefined {
+  const { newest, space, forecast } = directory
+  const isNearlyFull = isBelow(directory, nearlyFull)
+  const isFilledUp = timeLeft(space.recent.at(-2), space.recent.at(-1)) <= pollGapMs || isFullByLog
+  if (!newest.isOnline) return isNearlyFull || isFilledUp ? 'full' : 'failed'
+  if (isDown && (isBelow(directory, nothingLeft) || isFilledUp)) return 'full'
   // Warn about a dead broker's nearly full volume, because a burst of writes may have filled it since the last poll.
   // That may not be why the broker exited, but the broker needs free space before it starts.
-  if (isDown) return isBelow(nearlyFull) ? 'filling' : undefined
-  return fullInMs !== undefined || isBelow(nearlyFull) ? 'filling' : undefined
+  if (isDown) return isNearlyFull || forecast?.pages === true ? 'filling' : undefined
+  return isNearlyFull || forecast !== undefined ? 'filling' : undefined
 }
 
 /** Milliseconds until the volume is full, at the rate between two samples. Infinity if it is not filling up. */
-function timeLeft(from: FreeSpaceSample | undefined, to: FreeSpaceSample | undefined): number {
+function timeLeft(from: SpaceSample | undefined, to: SpaceSample | undefined): number {
   if (from === undefined || to === undefined || from.free <= to.free) return Infinity
   return (to.free / (from.free - to.free)) * (to.at - from.at)
-}
-
-/** Milliseconds until the volume is full. undefined: not soon, or the trend is too short to be trusted. */
-function soonFullIn(levels: readonly FreeSpaceSample[]): number | undefined {
-  const [first] = levels
-  const last = levels.at(-1)
-  if (first === undefined || last === undefined) return undefined
-  const before = (ms: number): readonly FreeSpaceSample[] => levels.filter(({ at }) => last.at - at >= ms)
-  const fullInMs = timeLeft(before(pollGapMs).at(-1) ?? first, last)
-  const [lowest] = before(retentionCycleMs).toSorted((a, b) => a.free - b.free || b.at - a.at)
-  // The samples may cover less than one cycle of Kafka's log cleanup. In that case, trust the trend only if the free
-  // space has at least halved since the first sample.
-  const isSustained = lowest ? timeLeft(lowest, last) <= soonMs : timeLeft(first, last) <= last.at - first.at
-  return isSustained && fullInMs <= soonMs ? fullInMs : undefined
 }

@@ -15,6 +15,7 @@ import * as certificates from './certificates.ts'
 import * as compaction from './compaction.ts'
 import * as connections from './connections.ts'
 import * as consumers from './consumers.ts'
+import * as diskSpace from './disk-space.ts'
 import * as breaches from './group-breaches.ts'
 import * as hazards from './group-hazards.ts'
 import type { AlertRule, ResolveCondition, Firing, IfUnknown, Row, FaultSubject } from './fault.ts'
@@ -69,6 +70,7 @@ const ofRegisteredBroker = {
 /** The resolve condition for a broker's fault that only the probes show. */
 const ofProbedBroker = { ...ofBroker, ifUnknown: 'keeps_firing' } as const
 const ofLogDir = { by: ['broker', 'log_dir'], ifUnknown: checkedBy('disks') } as const
+const ofDiskSpace = { resource: 'disk_space', coverage: diskSpace.diskCoverage } as const
 const ofGroup = {
   agreement: 'any',
   by: ['consumergroup'],
@@ -822,16 +824,33 @@ export const faultKinds = {
     forStop: { coveredBy: 'replicas' },
     runbook: 'KafkaLogDirOffline',
   },
+  /** A volume will be full within an hour. For every stop, its broker counts as down (`failingServers`). */
+  disk_almost_full: {
+    detect: diskSpace.diskAlmostFull,
+    forecasts: ofDiskSpace,
+    severity: 'critical',
+    shows: 'steps',
+    forStop: { coveredBy: 'faults' },
+    alert: critical('KafkaDiskAlmostFull', "A broker's disk will be full within an hour.", {
+      agreement: 'any',
+      ...ofLogDir,
+      // A short wait, because the forecast itself has waited for the growth to last.
+      forMs: 10_000,
+      isOver: diskSpace.isTrendKnown,
+    }),
+  },
   disk_filling: {
-    detect: replicas.diskFilling,
+    detect: diskSpace.diskFilling,
+    forecasts: ofDiskSpace,
     severity: 'warning',
     shows: 'steps',
-    forStop: { blocks: 'reliance_unless_repair', clause: 'disk almost full' },
+    forStop: { blocks: 'reliance', clause: 'disk nearly full' },
     alert: warning('KafkaDiskFullSoon', "A broker's disk will be full within a day.", {
       agreement: 'any',
       ...ofLogDir,
       forMs: 300_000,
-      isOver: replicas.isDiskHealthy,
+      inhibitedOnBrokerBy: ['KafkaDiskAlmostFull'],
+      isOver: diskSpace.isDiskHealthy,
     }),
   },
   certificate_expiring: {

@@ -14,7 +14,7 @@ import type {
   ObjectionCause,
   StopQuestion,
 } from '../../questions/what-if/objections.ts'
-import { leavingServers, mayVote } from '../../questions/what-if/processes.ts'
+import { stoppingServers, mayVote } from '../../questions/what-if/processes.ts'
 import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
 import { lifecycleOf } from '../../questions/servers/exits.ts'
 import { serversIn } from '../../../model/records/turns.ts'
@@ -119,7 +119,7 @@ function slowRemaining({ situation, stop, running }: StopQuestion): readonly Obj
  */
 const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
   const brokers = [...situation.judgement.brokers.keys()].filter(
-    (id) => lifecycleOf(situation, 'broker', id)?.state === 'stopping' && !leavingServers(situation).brokers.has(id),
+    (id) => lifecycleOf(situation, 'broker', id)?.state === 'stopping' && !stoppingServers(situation).brokers.has(id),
   )
   return { blocks: 'reliance', clause: 'shutting down', brokers }
 })

@@ -60,7 +60,7 @@ export function neverWritable({ judgement: { health, replication }, conditions }
   return presentIf(health.state.includes(states.underMinIsr))
 }
 
-function ofDisk(disk: DiskProblem): Detection<DiskProblem> {
+export function ofDisk(disk: DiskProblem): Detection<DiskProblem> {
   const { broker, path } = disk
   return { subject: { broker: String(broker), log_dir: path }, holds: true, brokers: [broker], detail: disk }
 }
@@ -79,13 +79,6 @@ export function logDirOffline({ judgement: { disks, brokers } }: Situation): rea
  */
 export function listsNoOfflineReplica({ judgement }: Situation, broker: number): boolean {
   return judgement.partitions?.offline.values.includes(broker) !== true
-}
-
-/** The disk of a broker that is down is shown as it was last seen, because it may be why the broker is down. */
-export function diskFilling({ judgement: { disks, brokers } }: Situation): readonly Detection<DiskProblem>[] {
-  return disks
-    .filter(({ state }) => state === 'filling')
-    .map((disk) => ({ ...ofDisk(disk), holds: brokers.get(disk.broker)?.state !== 'down' || undefined, isShown: true }))
 }
 
 export function replicasOffline(situation: Situation): readonly Detection<DiskProblem>[] {
@@ -114,16 +107,6 @@ export function areDisksKnown(situation: Situation, subject: FaultSubject): bool
     hasCurrentReport(history.disks, broker) &&
     judgement.brokers.get(broker)?.state !== 'down'
   return (judgement.reachable === true && isRead) || isRemovedBroker(situation, subject)
-}
-
-/**
- * Whether the disk is known to have no problem at all. It is not enough that it has stopped filling, because that also
- * happens when Kafka takes it offline.
- */
-export function isDiskHealthy(situation: Situation, subject: FaultSubject): boolean {
-  const isSubject = ({ broker, path }: DiskProblem): boolean =>
-    String(broker) === subject['broker'] && path === subject['log_dir']
-  return areDisksKnown(situation, subject) && !situation.judgement.disks.some(isSubject)
 }
 
 /** A degraded broker is an outage if writes fail on the partitions that it leads. */

@@ -11,7 +11,7 @@ import {
 } from '../../../answers/risks/report.ts'
 import { shellLines } from '../../../answers/risks/shell-lines.ts'
 import type { WebDeps } from '../contract.ts'
-import { forecastCards } from './forecast-cards.ts'
+import { forecastCards, forecastCss } from './forecast-cards.ts'
 import { symbolOf, type Level, type PageContent } from './layout.ts'
 import { dataTable, numberText, tableCss, unknownCell } from './view-table.ts'
 
@@ -20,7 +20,7 @@ const maxInlineNames = 8
 const maxNames = 100
 const maxFailureImpacts = 10
 
-const css = `${tableCss}
+const css = `${tableCss}${forecastCss}
 .risks { max-width: 62rem }
 .risk { border-left: 4px solid var(--state) }
 .card.risk > h2 { font-size: 1.05rem; letter-spacing: 0; text-transform: none; color: var(--text) }
@@ -38,7 +38,7 @@ const css = `${tableCss}
 const levels: Readonly<Record<RiskStatus['severity'], Level>> = { high: 'critical', medium: 'warning', low: 'unknown' }
 
 export function risksView(deps: Pick<WebDeps, 'state'>): PageContent {
-  const report = riskReportOf(deps.state())
+  const report = withoutRepeats(riskReportOf(deps.state()))
   const { risks, steps, checked, unchecked } = report
   const body = markup`<div class="risks"><h1>Risks</h1>
 <p>${summaryOf(report)}</p>
@@ -50,6 +50,12 @@ ${listCard('Checked', checked)}
 ${listCard('Not checked', unchecked)}
 </div>`
   return { title: 'Risks', css, body }
+}
+
+/** Leaves out the risk of expiring certificates if they have their own cards. The JSON keeps it. */
+function withoutRepeats(report: RiskReport): RiskReport {
+  if (!report.forecasts.some(({ resource }) => resource === 'certificate')) return report
+  return { ...report, risks: report.risks?.filter(({ kind }) => kind !== 'cluster certificate_expiring') }
 }
 
 function summaryOf({ forecasts, moreForecasts, risks }: RiskReport): HtmlValue {

@@ -68,7 +68,7 @@ describe('a running broker', () => {
       200 * gib,
       undefined,
     ],
-    ['gets 5 GiB a minute, with room for an hour', falling(400 * gib, 5 * gib, 21), 1000 * gib, undefined],
+    ['gets 5 GiB a minute, with room for two hours', falling(700 * gib, 5 * gib, 21), 1000 * gib, undefined],
     ['gets 5 GiB a minute, with room for half an hour', falling(400 * gib, 5 * gib, 51), 1000 * gib, 'filling'],
     ['gets 5 GiB a minute since the exporter started', falling(60 * gib, 5 * gib, 7), 1000 * gib, 'filling'],
     [
@@ -93,7 +93,7 @@ describe('a running broker', () => {
   it('predicts when the volume will be full, at the rate of the last minute', () => {
     const [found] = after(falling(400 * gib, 5 * gib, 51), { total: 1000 * gib })
     expect(found).toMatchObject({ broker: 2, path: '/data', usableBytes: 150 * gib, totalBytes: 1000 * gib })
-    expect(found?.fullInMs).toBeCloseTo(30 * minute)
+    expect(found?.forecast?.fullInMs).toBeCloseTo(30 * minute)
   })
 
   it('lost a directory whose disk is full according to its log', () => {

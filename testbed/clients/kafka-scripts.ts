@@ -4,9 +4,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { shellWord } from '../../src/model/text/shell.ts'
-import { getDistribution, hasClass, loggingOf } from '../../testbed/servers/distribution.ts'
-import { javaCommand } from '../../testbed/helpers/java.ts'
-import type { Cluster } from '../../testbed/types.ts'
+import { getDistribution, hasClass, loggingOf } from '../servers/distribution.ts'
+import { javaCommand } from '../helpers/java.ts'
+import type { Cluster } from '../types.ts'
 
 /** The main class of each script, the newest name first. */
 const mainClasses = {

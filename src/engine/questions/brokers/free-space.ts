@@ -1,0 +1,41 @@
+/** What the history of a log directory's free space covers. */
+import type { Situation } from '../../situation.ts'
+import type { DiskProblem } from '../../subjects/brokers/disks.ts'
+import { noSpaceHistory, type SpaceHistory } from '../../subjects/disks/space-history.ts'
+
+export interface FreeSpace {
+  readonly secondsAgo: number
+  readonly bytes: number
+}
+
+const maxSamples = 60
+/** A forecast of more than this rests on hours, and not on the last minutes. */
+const longForecastMs = 2 * 3_600_000
+
+function spaceOf({ history }: Situation, broker: number, path: string): SpaceHistory {
+  return (
+    history.disks.brokers.get(broker)?.directories.find(({ newest }) => newest.path === path)?.space ?? noSpaceHistory
+  )
+}
+
+/** The free space over the time on which a disk's forecast rests, oldest first. */
+export function freeSpaceOf(situation: Situation, { broker, path, forecast }: DiskProblem): readonly FreeSpace[] {
+  const { recent, lows } = spaceOf(situation, broker, path)
+  const all = (forecast?.fullInMs ?? 0) > longForecastMs ? [...lows.slice(0, -1), ...recent.slice(-1)] : recent
+  const stride = Math.ceil(all.length / maxSamples)
+  return all
+    .filter((_, i) => (all.length - 1 - i) % stride === 0)
+    .map(({ at, free }) => ({ secondsAgo: Math.round((situation.at.mono - at) / 1_000), bytes: free }))
+}
+
+/** For how long the free space has been watched: by this process, and with what the state file had. */
+export function watchedFor(
+  situation: Situation,
+  broker: number,
+  path: string,
+): { recentMs: number; allMs: number } | undefined {
+  const { recent, lows } = spaceOf(situation, broker, path)
+  const [first, last] = [recent[0], recent.at(-1)]
+  if (first === undefined || last === undefined) return undefined
+  return { recentMs: last.at - first.at, allMs: last.at - Math.min(first.at, lows[0]?.at ?? first.at) }
+}

@@ -1,0 +1,171 @@
+/**
+ * Decides when a volume will be full, what drives that, and whether it is worth a page. A trend is trusted for four
+ * times as long as it was observed: 15 minutes foretell an hour, and 6 hours a day. It counts only while writes go on.
+ */
+import type { SpaceHistory, SpaceSample } from './space-history.ts'
+import {
+  durationOf,
+  grossRate,
+  hasSteps,
+  lastOf,
+  lasts,
+  netRate,
+  recoveriesFrom,
+  sinceLastStep,
+  type Point,
+  type Window,
+} from './trend.ts'
+
+export interface GrowingTopic {
+  readonly topic: string
+  readonly bytes: number
+  readonly bytesPerSecond: number
+}
+
+export interface DiskForecast {
+  /** From the time of the poll. */
+  readonly fullInMs: number
+  readonly bytesPerSecond: number
+  /** `copying`: the replicas that are being copied here do not fit. `other_files`: they grow more than the partitions. */
+  readonly driver: 'writes' | 'copying' | 'other_files'
+  /** The topics that explain a good part of the growth, the fastest first. */
+  readonly topics: readonly GrowingTopic[]
+  readonly pages: boolean
+}
+
+const [minute, hour] = [60_000, 3_600_000]
+
+/**
+ * Kafka deletes old segments every 5 minutes (`log.retention.check.interval.ms`), and their files a minute later
+ * (`file.delete.delay.ms`). Only a decline in free space over a longer period shows that a volume is filling up.
+ */
+const retentionCycleMs = 6 * minute
+const shortWindow: Window = { spanMs: 15 * minute, minSpanMs: retentionCycleMs, cycleMs: retentionCycleMs }
+const oneCycle: Window = { ...shortWindow, spanMs: retentionCycleMs }
+const longSpansMs = [hour, 3 * hour, 6 * hour]
+/** How long a volume must have been watched before the absence of a forecast says anything about an hour, or a day. */
+export const minHistoryMs = { hour: retentionCycleMs, day: 6 * hour }
+const trustFactor = 4
+/** A forecast ends only when the time left is this many times its limit, so that it does not come and go. */
+const hysteresis = 1.5
+/** Growth that usually ends by itself pages only within both of these limits. */
+const lastResort = { ms: 10 * minute, share: 0.05 }
+/** A topic is named if it explains this share of the growth. */
+const minTopicShare = 0.15
+const maxTopics = 3
+
+/** A volume's history in the form that the rules read. */
+interface Volume {
+  readonly recent: readonly Point[]
+  readonly lows: readonly Point[]
+  /** The free space that is left once the copies are complete. */
+  readonly room: number
+  readonly before: DiskForecast | undefined
+}
+
+const fillsInAnHour = ({ room, before }: Volume, rate: number): boolean =>
+  rate > 0 && room <= rate * hour * (before?.pages === true ? hysteresis : 1)
+
+export function forecastOf(
+  history: SpaceHistory,
+  totalBytes: number | undefined,
+  before: DiskForecast | undefined,
+): DiskForecast | undefined {
+  const { free = 0 } = history.recent.at(-1) ?? {}
+  // Copies that fit have a known end. So they are no growth, and only take away from the room.
+  const fits = history.bytesToCopy === 0 || history.bytesToCopy < free
+  const room = fits ? free - history.bytesToCopy : free
+  const pointOf = (sample: SpaceSample): Point => ({ at: sample.at, level: sample.free + (fits ? sample.copied : 0) })
+  const volume: Volume = { recent: history.recent.map(pointOf), lows: history.lows.map(pointOf), room, before }
+  const freeShare = free / (totalBytes ?? Infinity)
+  const short = shortTrend(volume)
+  const isLastResort = short !== undefined && room <= short.rate * lastResort.ms && freeShare <= lastResort.share
+  // With some tolerance, because a poll rarely hits the lowest point.
+  const recoveries = recoveriesFrom(
+    history.lows.map(({ at, free: level }) => ({ at, level })),
+    1.1 * free,
+  )
+  // Two recoveries show a cycle. One may have been an operator who made room, but has not stopped the writer.
+  const isUsual = recoveries.count >= 2 && (short?.rate ?? 0) <= 1.5 * recoveries.usualRate
+  const urgent = isUsual && !isLastResort ? undefined : short
+  // A new broker or topic grows until retention sets in, so slow growth counts only once the volume is half full.
+  const isNewLow = freeShare <= 0.5 && recoveries.count === 0
+  const rate = urgent?.rate ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
+  if (rate === undefined) return undefined
+  const driver = !fits ? 'copying' : isDrivenByOtherFiles(history, volume) ? 'other_files' : 'writes'
+  const hasLasted = before?.pages === true || (urgent?.isEstablished === true && isSustained(volume))
+  return {
+    fullInMs: room / rate,
+    bytesPerSecond: rate * 1_000,
+    driver,
+    topics: driver === 'writes' ? growingTopics(history, rate) : [],
+    pages: urgent !== undefined && hasLasted && (driver !== 'other_files' || isLastResort),
+  }
+}
+
+/** The rate, if the volume will be full within an hour. `isEstablished`: the trend is longer than a retention cycle. */
+function shortTrend(volume: Volume): { rate: number; isEstablished: boolean } | undefined {
+  const { recent, room } = volume
+  const current = grossRate(lastOf(recent, 2 * minute))
+  if (!fillsInAnHour(volume, current)) return undefined
+  const net = netRate(recent, shortWindow)
+  if (net !== undefined && fillsInAnHour(volume, net)) {
+    // A flood that has only just begun is faster than the average of the window.
+    const newest = hasSteps(recent) ? netRate(recent, oneCycle) : current
+    return { rate: Math.max(net, newest ?? 0), isEstablished: true }
+  }
+  // The window is too short, or begins before an operator made room. Then half of the room must have gone in one run.
+  const run = sinceLastStep(recent)
+  const isEstablished = lasts(run, retentionCycleMs)
+  const hasHalved = grossRate(run) * durationOf(run) >= room
+  return hasHalved && (isEstablished || net === undefined) ? { rate: current, isEstablished } : undefined
+}
+
+/** Whether the growth is still going on, and did so before the last 2 minutes. One burst must not page afterwards. */
+function isSustained(volume: Volume): boolean {
+  const { recent } = volume
+  const earlier = recent.slice(0, recent.length - lastOf(recent, 2 * minute).length + 1)
+  return [lastOf(recent, minute), lastOf(earlier, 2 * minute)].every((part) => fillsInAnHour(volume, grossRate(part)))
+}
+
+/** The rate of the shortest long trend that will fill the volume within the time for which it is trusted. */
+function longRate({ recent, lows, room, before }: Volume): number | undefined {
+  const current = grossRate(lastOf(recent, shortWindow.spanMs))
+  return longSpansMs
+    .map((spanMs) => ({
+      rate: steadyRate(lows, spanMs),
+      limitMs: trustFactor * spanMs * (before === undefined ? 1 : hysteresis),
+    }))
+    .find(({ rate, limitMs }) => rate > 0 && room <= Math.min(rate, current) * limitMs)?.rate
+}
+
+/** The net rate over a span, or 0 unless each third of the span has its part in it. A burst touches two at most. */
+function steadyRate(lows: readonly Point[], spanMs: number): number {
+  const [end, thirdMs, cycleMs] = [lows.at(-1)?.at ?? 0, spanMs / 3, spanMs / 6]
+  const rate = netRate(lows, { spanMs, minSpanMs: spanMs, cycleMs }) ?? 0
+  const rateOfThird = (i: number): number => {
+    const until = lows.filter(({ at }) => at <= end - i * thirdMs)
+    return netRate(until, { spanMs: thirdMs, minSpanMs: cycleMs, cycleMs }) ?? 0
+  }
+  return rate > 0 && [0, 1, 2].every((i) => rateOfThird(i) >= rate / 4) ? rate : 0
+}
+
+/** Whether the partitions explain less than half of the space that the last minutes have used up. */
+function isDrivenByOtherFiles({ recent: samples }: SpaceHistory, { recent }: Volume): boolean {
+  const levels = samples.flatMap(({ at, logBytes, copied }) =>
+    logBytes === undefined ? [] : { at, level: copied - logBytes },
+  )
+  const rateOf = (points: readonly Point[]): number => grossRate(lastOf(points, retentionCycleMs))
+  return levels.length === samples.length && rateOf(levels) < rateOf(recent) / 2
+}
+
+function growingTopics({ topics = [] }: SpaceHistory, diskRate: number): readonly GrowingTopic[] {
+  const rateOf = (levels: readonly Point[]): number =>
+    hasSteps(levels) ? (netRate(levels, oneCycle) ?? 0) : grossRate(lastOf(levels, 2 * minute))
+  return topics
+    .map(({ topic, bytes, levels }) => ({ topic, bytes, rate: rateOf(levels) }))
+    .filter(({ rate }) => rate >= minTopicShare * diskRate)
+    .sort((a, b) => b.rate - a.rate)
+    .slice(0, maxTopics)
+    .map(({ topic, bytes, rate }) => ({ topic, bytes, bytesPerSecond: rate * 1_000 }))
+}

@@ -1,0 +1,54 @@
+/** Families for what is coming: the time until a resource runs out. */
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import type { State } from '../../engine/store.ts'
+import { truncate } from '../../model/text/text.ts'
+import { forecastsOf } from '../../engine/tracking/faults/forecasts.ts'
+import { aggregation, gauge, labelText, series, type Family } from './family.ts'
+
+const maxSeries = 100
+/** Keeps the label `subject` below `maxLabelBytes`. */
+const maxValueLength = 120
+
+const secondsUntil = (at: number, now: number): number => Math.max(0, Math.round((at - now) / 1_000))
+
+/** The forecasts by their labels. Two long subjects may be cut to the same label, and the sooner one then stays. */
+const labelled = memoize((state: State) => {
+  const all = forecastsOf(state)
+    .slice(0, maxSeries)
+    .map((forecast) => {
+      const words = Object.entries(forecast.subject).map(([key, value]) => `${key}=${value}`)
+      return {
+        ...forecast,
+        labels: { resource: forecast.resource, subject: truncate(words.join(' '), maxValueLength) },
+      }
+    })
+  return [...groupBy(all, ({ labels }) => labelText(labels)).values()].flatMap((same) => same.slice(0, 1))
+})
+
+export const forecastFamilies: readonly Family[] = [
+  gauge(
+    'kafka_ha_forecast_critical',
+    `One series for each problem that is coming (the soonest ${maxSeries}): 1 if it is critical, otherwise 0. ${aggregation.max}`,
+    ['resource', 'subject'],
+    (state) => labelled(state).map(({ labels, severity }) => series(labels, Number(severity === 'critical'))),
+  ),
+  gauge(
+    'kafka_ha_forecast_seconds_left',
+    `Time until the resource runs out. Absent for a problem without a date. ${aggregation.min}`,
+    ['resource', 'subject'],
+    (state) =>
+      labelled(state).flatMap(({ labels, runsOutAt }) =>
+        runsOutAt === undefined ? [] : series(labels, secondsUntil(runsOutAt, state.at.wall)),
+      ),
+  ),
+  gauge(
+    'kafka_ha_log_dir_full_in_seconds',
+    `Time until the log directory's volume is full, while it is expected to be within about a day (Kafka 3.3 and newer). ${aggregation.min}`,
+    ['broker', 'log_dir'],
+    ({ judgement, at }) =>
+      judgement.disks.flatMap(({ broker, path, fullAt }) =>
+        fullAt === undefined ? [] : series({ broker, log_dir: path }, secondsUntil(fullAt, at.wall)),
+      ),
+  ),
+]

@@ -1,0 +1,246 @@
+import { describe, expect, it } from 'vitest'
+import type { TopicContents } from '../../../../src/model/facts/disks.ts'
+import { forecastOf, type DiskForecast } from '../../../../src/engine/subjects/disks/forecast.ts'
+import { nextSpace, noSpaceHistory, resized } from '../../../../src/engine/subjects/disks/space-history.ts'
+import { Prng } from '../../../../testbed/helpers/prng.ts'
+
+/** All sizes are in GiB, on a volume of 1,000. All times are in minutes. */
+const [total, gib, hour] = [1_000, 1024 ** 3, 60]
+
+interface Contents {
+  readonly topics: Readonly<Record<string, number>>
+  readonly otherFiles?: number
+  /** The topic `moved` is being copied here, and has this size on its leaders. */
+  readonly moved?: number
+}
+
+type Shape = (minute: number) => Contents
+
+interface Poll {
+  readonly minute: number
+  readonly forecast: DiskForecast | undefined
+}
+
+/** Polls about once a minute, with some noise in the free space, until the time is up or the volume is full. */
+function play(shape: Shape, minutes: number, random = new Prng(1)): readonly Poll[] {
+  const polls: Poll[] = []
+  let history = noSpaceHistory
+  for (let minute = 0; minute <= minutes; minute += 1 + random.next() / 50) {
+    const { topics, otherFiles = 0, moved } = shape(minute)
+    const logs = Object.values(topics).reduce((sum, size) => sum + size, 0)
+    const free = total - logs - otherFiles - random.next() / 1_000
+    if (free <= 0) break
+    const lacking = moved === undefined ? 0 : moved - (topics['moved'] ?? 0)
+    const listed = Object.entries(topics).map(([topic, size]): TopicContents => {
+      const whole = topic === 'moved' ? (moved ?? size) : size
+      return { topic, bytes: size * gib, replicas: 1, isCopying: size < whole, oneCopyBytes: whole * gib }
+    })
+    const contents = {
+      broker: 1,
+      path: '/',
+      topics: listed.filter(({ bytes }) => bytes > 0),
+      bytesToCopy: lacking * gib,
+    }
+    history = nextSpace(history, { at: minute * 60_000, free: free * gib, logBytes: logs * gib, contents })
+    polls.push({ minute, forecast: forecastOf(history, total * gib, polls.at(-1)?.forecast) })
+  }
+  return polls
+}
+
+const pages = ({ forecast }: Poll): boolean => forecast?.pages === true
+const warns = ({ forecast }: Poll): boolean => forecast !== undefined
+const minutesOf = (polls: readonly Poll[], test: (poll: Poll) => boolean) =>
+  polls.filter(test).map(({ minute }) => Math.floor(minute))
+
+/** The minutes from the first poll that passes the test to the last poll. Fails if a later poll does not pass. */
+function noticeOf(polls: readonly Poll[], test: (poll: Poll) => boolean): number {
+  const from = polls.slice(polls.findIndex(test))
+  expect(minutesOf(from, (poll) => !test(poll))).toEqual([])
+  return (from.at(-1)?.minute ?? 0) - (from[0]?.minute ?? 0)
+}
+
+const ramp = (minute: number, from: number, minutes: number): number =>
+  Math.min(1, Math.max(0, (minute - from) / minutes))
+const tooth = (minute: number, period: number, phase: number): number => (minute + phase * period) % period
+const seeds = [1, 2, 3, 4, 11, 12]
+
+describe('a volume that fills up', () => {
+  it('pages 10 minutes ahead if it fills in 20 minutes from our start, and names the topic that grows', () => {
+    const polls = play((minute) => ({ topics: { audit: 400, debug: 1 + 30 * minute } }), 30)
+    expect(noticeOf(polls, pages)).toBeGreaterThan(12)
+    const { minute = 0, forecast } = polls[10] ?? {}
+    expect((forecast?.fullInMs ?? 0) / 60_000).toBeCloseTo(599 / 30 - minute, 1)
+    expect(forecast?.topics.map(({ topic, bytesPerSecond }) => [topic, (bytesPerSecond / gib).toFixed(2)])).toEqual([
+      ['debug', '0.50'],
+    ])
+  })
+
+  it.each([
+    [8, 3],
+    [20, 14],
+    [120, 55],
+  ])('pages if a flood begins later and fills it in %i minutes, %i minutes ahead', (minutes, ahead) => {
+    const polls = play((minute) => ({ topics: { audit: 400, debug: 1 + 599 * ramp(minute, 40, minutes) } }), 200)
+    expect(noticeOf(polls, pages)).toBeGreaterThanOrEqual(ahead)
+    expect(noticeOf(polls, pages)).toBeLessThan(76)
+  })
+
+  it.each(seeds)('pages without a pause beside the sawtooth of a busier topic (seed %i)', (seed) => {
+    const random = new Prng(seed)
+    const phase = random.next()
+    const shape: Shape = (minute) => ({
+      topics: { busy: 300 + 12 * tooth(minute, 5, phase), debug: 1 + 6 * Math.max(0, minute - 30) },
+    })
+    const polls = play(shape, 200, random)
+    expect(noticeOf(polls, pages)).toBeGreaterThan(30)
+    expect(new Set(polls.filter(pages).map(({ forecast }) => forecast?.topics[0]?.topic))).toEqual(new Set(['debug']))
+  })
+
+  it('pages for a flood at a level that an hourly sawtooth usually reaches', () => {
+    const shape: Shape = (minute) => ({
+      topics: { busy: 500 + 6 * tooth(minute, 60, 0), debug: 1 + 20 * Math.max(0, minute - 183) },
+    })
+    expect(noticeOf(play(shape, 300).slice(180), pages)).toBeGreaterThanOrEqual(8)
+  })
+
+  it('pages again if an operator makes room, but the writer goes on', () => {
+    const polls = play((minute) => ({ topics: { audit: minute < 15 ? 400 : 10, debug: 1 + 30 * minute } }), 60)
+    expect(noticeOf(polls.slice(23), pages)).toBeGreaterThan(7)
+  })
+
+  it('stops paging within 3 minutes after the writer has stopped', () => {
+    const polls = play((minute) => ({ topics: { audit: 400, debug: 1 + 30 * Math.min(minute, 10) } }), 60)
+    expect(minutesOf(polls, warns).at(-1)).toBeLessThan(13)
+  })
+
+  it('pages for a reassignment that does not fit', () => {
+    const polls = play((minute) => ({ topics: { audit: 400, moved: 20 * minute }, moved: 700 }), 60)
+    expect(noticeOf(polls, pages)).toBeGreaterThan(20)
+    expect(polls.at(-1)?.forecast?.driver).toBe('copying')
+  })
+
+  it('pages for a flood during a reassignment that would fit', () => {
+    const polls = play((minute) => ({ topics: { debug: 300 + 15 * minute, moved: 2 * minute }, moved: 200 }), 30)
+    expect(minutesOf(polls, pages)[0]).toBeLessThan(8)
+    expect(polls.at(-1)?.forecast?.topics.map(({ topic }) => topic)).toEqual(['debug'])
+  })
+
+  it('warns if another program fills it, and pages for the last 5 %', () => {
+    const polls = play((minute) => ({ topics: { audit: 400 }, otherFiles: 10 * minute }), 90)
+    expect(noticeOf(polls, warns)).toBeGreaterThan(50)
+    expect(Math.round(noticeOf(polls, pages))).toBe(4)
+    expect(polls.at(-1)?.forecast).toMatchObject({ driver: 'other_files', topics: [] })
+  })
+
+  it('keeps the trend when the volume is enlarged', () => {
+    const reading = (minute: number, free: number) => ({ at: minute * 60_000, free, contents: undefined })
+    const before = Array.from({ length: 10 }, (_, i) => reading(i, 200 - 10 * i)).reduce(nextSpace, noSpaceHistory)
+    const forecast = forecastOf(nextSpace(resized(before, 100), reading(10, 200)), 1_100, undefined)
+    expect(forecast?.fullInMs).toBeCloseTo(20 * 60_000)
+  })
+
+  it.each([
+    [3, 1.5],
+    [10, 6],
+    [48, 22],
+  ])('warns without a pause if it fills in %i hours beside a sawtooth, %d hours ahead', (hours, ahead) => {
+    const shape: Shape = (minute) => ({
+      topics: { busy: 500 + 2 * tooth(minute, 5, 0), slow: 1 + (490 * minute) / (hours * hour) },
+    })
+    const notice = noticeOf(play(shape, 50 * hour), warns)
+    expect(notice).toBeGreaterThan(ahead * hour)
+    expect(notice).toBeLessThan(25 * hour)
+  })
+})
+
+describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
+  const random = new Prng(seed)
+  const phase = random.next()
+
+  it('retention frees space every 5 minutes, with room for 8 minutes of writes', () => {
+    const polls = play((minute) => ({ topics: { busy: 870 + 10 * tooth(minute, 5, phase) } }), 3 * hour, random)
+    expect(minutesOf(polls, warns)).toEqual([])
+  })
+
+  it('retention frees a varying number of segments', () => {
+    const kept = Array.from({ length: 100 }, () => random.integer(0, 4))
+    const shape: Shape = (minute) => ({
+      topics: { busy: 850 + (kept[Math.floor(minute / 5)] ?? 0) + 4 * tooth(minute, 5, 0) },
+    })
+    expect(minutesOf(play(shape, 8 * hour, random), warns)).toEqual([])
+  })
+
+  it.each([20, 60, 180])('all segments roll together every %i minutes: quiet once that was seen twice', (period) => {
+    const shape: Shape = (minute) => ({ topics: { busy: 800 + (120 * tooth(minute, period, phase)) / period } })
+    expect(minutesOf(play(shape, 4 * period, random), warns).filter((minute) => minute > 2 * period + 6)).toEqual([])
+  })
+
+  it('a reassignment that fits, also in batches', () => {
+    const once: Shape = (minute) => ({
+      topics: { audit: 400, moved: 550 * ramp(minute, 20 + phase, 25) },
+      ...(minute > 20 + phase && { moved: 550 }),
+    })
+    expect(minutesOf(play(once, 3 * hour, random), warns)).toEqual([])
+    const large: Shape = (minute) => ({ topics: { audit: 400, moved: 550 * ramp(minute, 0, 25) }, moved: 550 })
+    expect(minutesOf(play(large, hour, random), warns)).toEqual([])
+  })
+
+  it('a burst of under a minute takes half of the room', () => {
+    const polls = play(
+      (minute) => ({ topics: { audit: 500, batch: 1 + 250 * ramp(minute, 7 * hour + phase, 0.8) } }),
+      9 * hour,
+      random,
+    )
+    expect(minutesOf(polls, pages)).toEqual([])
+    // The warning's alert waits for 5 minutes.
+    expect(minutesOf(polls, warns).length).toBeLessThan(4)
+  })
+
+  it('a burst has ended shortly after our start', () => {
+    const polls = play((minute) => ({ topics: { audit: 500, batch: 1 + 200 * ramp(minute, phase, 3) } }), hour, random)
+    expect(minutesOf(polls, pages)).toEqual([])
+  })
+
+  it('nearly full and steady', () => {
+    expect(
+      minutesOf(
+        play(() => ({ topics: { audit: 995 } }), 2 * hour, random),
+        warns,
+      ),
+    ).toEqual([])
+  })
+
+  it.each([3, 10, 30])('another program fills it to 90 %% and empties it every %i minutes', (period) => {
+    const polls = play(
+      (minute) => ({ topics: { audit: 300 }, otherFiles: (600 * tooth(minute, period, phase)) / period }),
+      3 * hour,
+      random,
+    )
+    expect(minutesOf(polls, pages)).toEqual([])
+  })
+})
+
+it('does not warn about a new broker whose volume is still half empty', () => {
+  expect(
+    minutesOf(
+      play((minute) => ({ topics: { orders: 1 + minute } }), 8 * hour),
+      warns,
+    ),
+  ).toEqual([])
+})
+
+it('does not warn about a daily rhythm that it has seen before', () => {
+  const shape: Shape = (minute) => ({ topics: { orders: 750 - 150 * Math.cos((2 * Math.PI * minute) / (24 * hour)) } })
+  expect(minutesOf(play(shape, 48 * hour), warns).filter((minute) => minute > 24 * hour)).toEqual([])
+})
+
+it('keeps a bounded history, however often it polls', () => {
+  const readings = Array.from({ length: 3_000 }, (_, i) => ({
+    at: i < 1_500 ? i * 120_000 : 180e6 + i * 3_000,
+    free: 1,
+    contents: undefined,
+  }))
+  const { recent, lows } = readings.reduce(nextSpace, noSpaceHistory)
+  expect(recent.length).toBeLessThan(100)
+  expect(lows.length).toBeLessThan(320)
+})
