@@ -18,7 +18,11 @@ const maxNearest = 5
 const maxComparedLength = 249
 
 /** The names that contain `typed`, or that differ from it in at most a third of its characters. The nearest first. */
-export function nearestNames(names: readonly string[], typed: string): readonly string[] {
+export function nearestNames(
+  names: readonly string[],
+  typed: string,
+  isWanted: (name: string) => boolean,
+): readonly string[] {
   const wanted = typed.trim().toLowerCase()
   if (wanted === '' || wanted.length > maxComparedLength) return []
   const maxEdits = Math.max(2, Math.floor(wanted.length / 3))
@@ -30,6 +34,7 @@ export function nearestNames(names: readonly string[], typed: string): readonly 
     return edits <= maxEdits ? [{ name, edits }] : []
   })
   return near
+    .filter(({ name }) => isWanted(name))
     .sort((a, b) => a.edits - b.edits)
     .slice(0, maxNearest)
     .map(({ name }) => name)

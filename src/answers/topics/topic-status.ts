@@ -78,13 +78,13 @@ function silenceFields(state: State, name: string) {
 
 function unknownTopic(state: State, name: string, wantsTopic: WantsTopic): UnknownTopic {
   const gaps = topicGaps(state)
-  const names = (knownTopics(state) ?? []).map((topic) => topic.name).filter(wantsTopic)
+  const names = (knownTopics(state) ?? []).map((topic) => topic.name)
   const lead = gaps.length === 0 ? 'Kafka lists no such topic to the exporter.' : 'This topic is not known.'
   return {
     topic: truncate(name, 249),
     level: 'unknown',
     summary: [lead, ...gaps].join(' '),
-    nearest: nearestNames(names, name),
+    nearest: nearestNames(names, name, wantsTopic),
   }
 }
 

@@ -10,6 +10,10 @@ export interface Paging {
   readonly total: number
 }
 
+export interface Paged<Item> extends Paging {
+  readonly items: readonly Item[]
+}
+
 /** `wanted` is a query parameter. Anything but a number gives the first page, and too high a number the last. */
 export function pagingOf(total: number, perPage: number, wanted: string | null): Paging {
   const pages = Math.max(1, Math.ceil(total / perPage))
@@ -17,11 +21,7 @@ export function pagingOf(total: number, perPage: number, wanted: string | null):
   return { page, pages, start: (page - 1) * perPage, end: Math.min(total, page * perPage), total }
 }
 
-export function pageOf<Item>(
-  items: readonly Item[],
-  perPage: number,
-  wanted: string | null,
-): Paging & { readonly items: readonly Item[] } {
+export function pageOf<Item>(items: readonly Item[], perPage: number, wanted: string | null): Paged<Item> {
   const paging = pagingOf(items.length, perPage, wanted)
   return { ...paging, items: items.slice(paging.start, paging.end) }
 }

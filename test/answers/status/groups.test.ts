@@ -170,8 +170,8 @@ describe('the list of groups', () => {
   it('lists the unknown and the most lagging partitions of one group', () => {
     const offsets = [...Array.from({ length: 80 }, (_, lag) => ({ lag })), { lag: Number.NaN }]
     const detail = groupDetailOf(withGroups(healthy(), [{ id: 'g', offsets }]).state, 'g')
-    expect(detail?.partitions.slice(0, 3).map(({ partition }) => partition)).toEqual([80, 79, 78])
-    expect([detail?.partitions.length, detail?.morePartitions]).toEqual([50, 31])
+    expect(detail?.partitions.items.slice(0, 3).map(({ partition }) => partition)).toEqual([80, 79, 78])
+    expect([detail?.partitions.items.length, detail?.partitions.total]).toEqual([50, 81])
     expect(detail?.topics).toMatchObject([{ partitions: 81, lag: { records: 3_160, isPartial: true } }])
   })
 })

@@ -1,5 +1,8 @@
 /** Lists the partitions of one consumer group, worst first, each with its diagnosis and its member. */
 import type { Member } from '../../../model/facts/groups.ts'
+import { findRow, hiddenLeader, noLeader, topicsByName } from '../../../model/facts/topology.ts'
+import { pageOf, type Paged } from '../../../model/helpers/paging.ts'
+import { areLeadersCurrent } from '../topics/access.ts'
 import type { Situation } from '../../situation.ts'
 import { activityOf, asOfReading, rankOf, type DiagnosisKind } from '../../subjects/groups/diagnosis.ts'
 import { lagOf, totalsOf, type Lag } from '../../subjects/groups/lag-totals.ts'
@@ -18,6 +21,8 @@ export interface PartitionLag {
   readonly partition: number
   readonly diagnosis: DiagnosisKind
   readonly member: Member | undefined
+  /** The partition's leader, or `none`. undefined without current metadata. */
+  readonly leader: number | 'none' | undefined
   readonly committed: number | undefined
   readonly end: number | undefined
   readonly lag: Lag
@@ -25,12 +30,10 @@ export interface PartitionLag {
 
 export interface GroupDetail {
   readonly topics: readonly TopicLag[]
-  /** At most `maxPartitions`. */
-  readonly partitions: readonly PartitionLag[]
-  readonly morePartitions: number
+  readonly partitions: Paged<PartitionLag>
 }
 
-const maxPartitions = 50
+const partitionsPerPage = 50
 
 /** `row` is -1 for a partition that the group has neither committed in nor been assigned. */
 interface Judged extends Pick<PartitionLag, 'topic' | 'partition' | 'diagnosis'> {
@@ -38,8 +41,8 @@ interface Judged extends Pick<PartitionLag, 'topic' | 'partition' | 'diagnosis'>
   readonly pasts: CommitHistories
 }
 
-/** undefined if no coordinator that is up has reported the group. */
-export function groupDetailOf(situation: Situation, id: string): GroupDetail | undefined {
+/** `page` selects a page of the partitions. undefined if no coordinator that is up has reported the group. */
+export function groupDetailOf(situation: Situation, id: string, page: string | null = null): GroupDetail | undefined {
   const newest = pollFactsOf(situation)
   const verdict = verdictOnGroup(situation, id)
   if (newest === undefined || verdict?.group === undefined) return undefined
@@ -65,6 +68,7 @@ export function groupDetailOf(situation: Situation, id: string): GroupDetail | u
   all.sort((a, b) => rankOf[a.diagnosis] - rankOf[b.diagnosis] || lagAt(b.row) - lagAt(a.row))
   const ifKnown = (value = Number.NaN): number | undefined => (Number.isNaN(value) ? undefined : value)
   const isIdle = verdict.diagnosis.kind === 'no_consumers'
+  const paged = pageOf(all, partitionsPerPage, page)
   return {
     topics: verdict.topics.toSorted(worstTopicFirst).map(({ topic, totals, isAbandoned, limit, isOverLimit }) => {
       return {
@@ -76,20 +80,31 @@ export function groupDetailOf(situation: Situation, id: string): GroupDetail | u
         lag: lagOf(totals, nowMs),
       }
     }),
-    partitions: all.slice(0, maxPartitions).map(({ row, pasts, topic, partition, diagnosis }) => {
-      const totals = totalsOf(poll, { pasts, firstRow: row, endRow: row + 1 })
-      return {
-        topic,
-        partition,
-        diagnosis: isIdle ? 'no_consumers' : diagnosis,
-        member: judge.memberAt(row),
-        committed: ifKnown(commits.committed[row]),
-        end: isValid(row) ? ifKnown(commits.end[row]) : undefined,
-        lag: lagOf(totals, nowMs),
-      }
-    }),
-    morePartitions: Math.max(0, all.length - maxPartitions),
+    partitions: {
+      ...paged,
+      items: paged.items.map(({ row, pasts, topic, partition, diagnosis }) => {
+        const totals = totalsOf(poll, { pasts, firstRow: row, endRow: row + 1 })
+        return {
+          topic,
+          partition,
+          diagnosis: isIdle ? 'no_consumers' : diagnosis,
+          member: judge.memberAt(row),
+          leader: leaderOf(situation, topic, partition),
+          committed: ifKnown(commits.committed[row]),
+          end: isValid(row) ? ifKnown(commits.end[row]) : undefined,
+          lag: lagOf(totals, nowMs),
+        }
+      }),
+    },
   }
+}
+
+function leaderOf(situation: Situation, name: string, partition: number): PartitionLag['leader'] {
+  const table = situation.judgement.partitions
+  const topic = table && topicsByName(table.layout).get(name)
+  if (table === undefined || topic === undefined || !areLeadersCurrent(situation)) return undefined
+  const leader = table.leader[findRow(table.layout, topic, partition)] ?? hiddenLeader
+  return leader === noLeader ? 'none' : leader === hiddenLeader ? undefined : leader
 }
 
 function partitionsOf(verdict: TopicVerdict, judge: PartitionJudge): readonly Judged[] {

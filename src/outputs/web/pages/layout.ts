@@ -36,7 +36,8 @@ const sections = {
   runbook: { label: 'Runbook', path: 'runbook' },
 } as const
 
-export type SectionName = keyof typeof sections
+/** The search has no entry, because its field is on every page. */
+export type SectionName = keyof typeof sections | 'search'
 
 const fleetSections = { overview: { label: 'All clusters', path: '' }, runbook: sections.runbook } as const
 
@@ -167,9 +168,18 @@ function header(frame: Frame, name: string | undefined, isLive: boolean): Html {
 <a class="skip" href="#main">Skip to content</a>
 <div class="bar"><span class="cluster">${wayBack}<strong>${name ?? 'Kafka'}</strong>${isUnnamed(frame) && markup` <a href="#unnamed">name this cluster</a>`}</span>
 <nav aria-label="Views">${links}</nav>
+${searchForm(frame)}
 ${isLive && now}</div>
 ${isLive && staleWarning(frame)}
 </header>`
+}
+
+export const searchTextOf = (query: URLSearchParams): string => (query.get('q') ?? '').trim()
+
+/** A plain form, so that it needs no script. Its ids let a refresh keep the focus, and what has been typed. */
+function searchForm({ root, section, query }: Frame): Html {
+  const text = section === 'search' ? searchTextOf(query) : undefined
+  return markup`<form id="search" role="search" action="${root}search"><input id="q" name="q" type="search" value="${text}" placeholder="Topic, group or broker" aria-label="Search for a topic, a consumer group or a broker" autocapitalize="off" autocomplete="off" spellcheck="false"${text === '' && markup` autofocus`}><button>Search</button></form>`
 }
 
 function staleWarning(frame: Frame): Html {

@@ -16,6 +16,7 @@ import { queryOf, type Page } from '../http/page-table.ts'
 import { sendBody } from '../http/send-body.ts'
 import { manualViews } from './runbook.ts'
 import { whyUnknown } from './unknown-incident.ts'
+import { searchView } from './search.ts'
 import { topicsView } from './topics/view.ts'
 
 export function browserPages(deps: WebDeps): readonly Page[] {
@@ -39,6 +40,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
     page('/topics', 'topics', ({ status, links, query }) => topicsView(deps, status, links, query)),
     page('/availability', 'availability', ({ query }) => availabilityView(deps, query)),
     page('/groups', 'groups', ({ links, query }) => groupsView(deps, links, query)),
+    page('/search', 'search', ({ links, query }) => searchView(deps, links, query)),
     page('/risks', 'risks', () => risksView(deps)),
     page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),
     ...manualViews(deps).map(({ path, view }) => page(path, 'runbook', view)),

@@ -49,6 +49,7 @@ const components = `
 .unseen { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); white-space: nowrap }
 `
 
+/** On a phone the search field has type of 16 px, because Safari zooms in on a field with smaller type. */
 const frame = `
 #header { position: sticky; top: 0; z-index: 1 }
 .bar { display: flex; flex-wrap: wrap; align-items: baseline; column-gap: 1.5rem; padding: 0 max(1.5rem, 50% - 48.5rem); background: var(--bar); color: var(--on-bar) }
@@ -63,7 +64,13 @@ const frame = `
 .bar a:hover, .bar a[aria-current] { border-color: currentColor }
 .bar a.badge { padding: .1rem .6rem; border: 0; color: var(--card) }
 .bar a:focus-visible { outline-color: var(--on-bar); outline-offset: -2px }
-.now { margin: 0 0 0 auto; font-size: .85rem; font-variant-numeric: tabular-nums }
+#search { display: flex; flex: 1 1 13rem; max-width: 19rem; margin: .3rem 0 .3rem auto }
+#search :is(input, button) { height: 1.85rem; padding: 0 .6rem; border: 1px solid #7b828c; background: #33383f; color: var(--on-bar); font: inherit; font-size: .88rem }
+#search input { flex: 1; width: 0; border-radius: 6px 0 0 6px; appearance: none }
+#search input::placeholder { color: #c4c9d1; opacity: 1 }
+#search button { border-left: 0; border-radius: 0 6px 6px 0; cursor: pointer }
+#search :focus-visible { outline-color: var(--on-bar); outline-offset: -2px }
+.now { margin: 0; font-size: .85rem; font-variant-numeric: tabular-nums }
 .skip { position: absolute; left: .5rem; top: -3rem; padding: .4rem .8rem; background: var(--card) }
 .skip:focus { top: .2rem }
 [id] { scroll-margin-top: 3.5rem }
@@ -79,6 +86,9 @@ footer nav a { display: inline-block; margin-right: 1rem; padding: .25rem 0 }
   .bar .cluster { padding-bottom: 0 }
   .bar nav { order: 1; width: 100%; column-gap: .85rem; font-size: .88rem }
   .bar a { padding: .35rem 0 .2rem }
+  .now { margin-left: auto }
+  #search { order: 2; flex-basis: 100%; max-width: none; margin: .15rem 0 .45rem }
+  #search input { font-size: 16px }
 }
 `
 

@@ -520,7 +520,7 @@ describe('skipped records', () => {
     const story = play().run(60)
     expect(story.loss).toMatchObject({ records, isInferred: true })
     expect(story.verdict?.usage.skippedTotal).toBe(records)
-    expect(groupDetailOf(story.state, story.id)?.partitions[0]?.diagnosis).toBe('records_skipped')
+    expect(groupDetailOf(story.state, story.id)?.partitions.items[0]?.diagnosis).toBe('records_skipped')
   })
 
   it('are counted for stopped consumers, and reported for an hour, also after a restart', () => {

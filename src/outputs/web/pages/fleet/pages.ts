@@ -6,12 +6,13 @@ import { dayMs } from '../../../report/time.ts'
 import { clusterSummary, failedSummary } from '../../../../answers/status/cluster-summary.ts'
 import { fleetStatusOf, type ClusterSummary, type FleetStatus } from '../../../../answers/status/fleet.ts'
 import type { FleetCluster, FleetDeps } from '../../fleet-contract.ts'
-import type { Frame, PageContent } from '../layout.ts'
+import { searchTextOf, type Frame, type PageContent } from '../layout.ts'
 import { shownLevel } from '../overview/verdict.ts'
 import { queryOf, sendJson, type Page } from '../../http/page-table.ts'
 import { linksOf, sendPage } from '../pages.ts'
 import { withFailedReload } from '../../api/reload.ts'
 import { manualViews } from '../runbook.ts'
+import { emptySearch, fleetSearchView, searchMember } from '../search.ts'
 import { lastDay } from './last-day.ts'
 import { fleetView, type RowDetails } from './view.ts'
 
@@ -44,6 +45,17 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
     sendJson(response, 200, withFailedReload(status, deps))
   }
 
+  async function searchAll(request: Request, response: Response): Promise<void> {
+    const query = queryOf(request)
+    if (searchTextOf(query) === '') {
+      send(request, response, 'search', fleetStatusOf([], deps.version, Date.now()), emptySearch)
+      return
+    }
+    const { status, details } = await readFleet(deps, (cluster) => searchMember(cluster, query))
+    const names = status.clusters.map(({ name }) => name)
+    send(request, response, 'search', status, fleetSearchView(names, details, linksOf(request, deps), query))
+  }
+
   /** The runbook and the manual show no status, so they read no cluster. */
   function manualPage(path: string, view: () => PageContent): Page {
     const noStatus = fleetStatusOf([], deps.version, Date.now())
@@ -52,6 +64,7 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
 
   return [
     { path: '/', handler: overview },
+    { path: '/search', handler: searchAll },
     { path: '/api/v1/status', handler: json },
     ...manualViews(deps).map(({ path, view }) => manualPage(path, view)),
   ]

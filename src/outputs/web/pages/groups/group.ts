@@ -1,4 +1,5 @@
 /** The page of one consumer group: its diagnosis, its lag over time, and its topics and partitions. */
+import { pageOf } from '../../../../model/helpers/paging.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { count, durationText, truncate } from '../../../../model/text/text.ts'
 import { commandsFor, diagnosisLabels, memberText } from '../../../../answers/status/group-diagnosis.ts'
@@ -11,13 +12,17 @@ import {
   wordingOf,
   type GroupDetail,
   type GroupVerdict,
+  type PartitionLag,
 } from '../../../../answers/status/groups.ts'
 import type { WebDeps } from '../../contract.ts'
+import type { Links } from '../layout.ts'
+import { topicLink } from '../links.ts'
+import { pager } from '../pager.ts'
 import { dataTable, numberText, unknownCell } from '../view-table.ts'
 import { labelLinks, lagColumns, limitCell, stateLabel } from './cells.ts'
 import { historyText, scaledChart, trendText } from './chart.ts'
 
-const maxTopics = 50
+const topicsPerPage = 50
 
 const causeTexts = {
   kafka: 'The cause is in Kafka.',
@@ -25,7 +30,13 @@ const causeTexts = {
   producer: 'The cause is a producer.',
 }
 
-export function oneGroup(verdict: GroupVerdict, deps: Pick<WebDeps, 'state' | 'lagSamples'>, root: string): Html {
+export function oneGroup(
+  verdict: GroupVerdict,
+  deps: Pick<WebDeps, 'state' | 'lagSamples'>,
+  links: Links,
+  query: URLSearchParams,
+): Html {
+  const { root } = links
   const { id, group, level, diagnosis, limits } = verdict
   const state = deps.state()
   const facts = group && [
@@ -43,7 +54,7 @@ export function oneGroup(verdict: GroupVerdict, deps: Pick<WebDeps, 'state' | 'l
   const inRecords = lagOverTime(verdict, deps.lagSamples(), state)
   // Draw a limit only if it applies to all of the group's topics, because the charts show the whole group.
   const limit = limits.length === 1 && limits[0]?.isIgnored === false ? limits[0] : undefined
-  const detail = groupDetailOf(state, id)
+  const detail = groupDetailOf(state, id, query.get('page'))
   return markup`<section class="card"><p>${stateLabel(level, label)} ${text} ${cause && causeTexts[cause]}</p>
 ${advice !== '' && markup`<p><strong>To do:</strong> ${advice}</p>`}${commands}
 <p>Limit: ${limitCell(limits, level !== 'idle' && !verdict.isMissing && exceeds(verdict) === true)} ${labelLinks(limits, root)}</p>
@@ -51,19 +62,18 @@ ${facts && markup`<p class="quiet">${facts.join(', ')}</p>`}</section>
 <section class="card"><h2>Lag in the last ${historyText}</h2><div class="charts">
 ${scaledChart('Age of the oldest unread record', inSeconds.samples, durationText, limit && limit.maxLagMs / 1_000)}
 ${scaledChart(markup`Unread records${inRecords.trend && [': ', trendText(inRecords.trend)]}`, inRecords.samples, numberText, limit?.maxRecords)}</div></section>
-${detail && detail.topics.length > 0 && detailTables(detail)}`
+${detail && detail.topics.length > 0 && detailTables(detail, root, query)}`
 }
 
-function detailTables({ topics, partitions, morePartitions }: GroupDetail): Html {
+function detailTables({ topics, partitions }: GroupDetail, root: string, query: URLSearchParams): Html {
   const offsetCell = (offset: number | undefined, absent: HtmlValue): HtmlValue =>
     offset === undefined ? absent : numberText(offset)
-  const more = (number: number, what: string): HtmlValue =>
-    number > 0 && markup`<p class="quiet">Not shown: ${count(number, what)}.</p>`
+  const topicPage = pageOf(topics, topicsPerPage, query.get('topic-page'))
   const abandoned = markup` <span class="quiet">(no longer consumed)</span>`
   const byTopic = dataTable<GroupDetail['topics'][number]>(
     'Lag by topic',
     [
-      { title: 'Topic', cell: ({ topic, isAbandoned }) => [truncate(topic, 249), isAbandoned && abandoned] },
+      { title: 'Topic', cell: ({ topic, isAbandoned }) => [topicLink(topic, root), isAbandoned && abandoned] },
       { title: 'Partitions', cell: (topic) => topic.partitions, isNumber: true },
       ...lagColumns,
       {
@@ -71,24 +81,32 @@ function detailTables({ topics, partitions, morePartitions }: GroupDetail): Html
         cell: ({ limit, isOverLimit, isAbandoned }) => !isAbandoned && limitCell([limit], isOverLimit),
       },
     ],
-    topics.slice(0, maxTopics),
+    topicPage.items,
   )
-  const byPartition = dataTable<GroupDetail['partitions'][number]>(
+  const byPartition = dataTable<PartitionLag>(
     'Lag by partition',
     [
-      { title: 'Partition', cell: ({ topic, partition }) => `${truncate(topic, 249)}-${partition}` },
+      {
+        title: 'Partition',
+        cell: ({ topic, partition }) => topicLink(topic, root, `${truncate(topic, 249)}-${partition}`),
+      },
       {
         title: 'State',
         cell: ({ diagnosis }) => stateLabel(diagnosisTraits[diagnosis].level, diagnosisLabels[diagnosis]),
         isWide: true,
+      },
+      {
+        title: 'Leader',
+        cell: ({ leader }) =>
+          leader === 'none' ? markup`<strong class="critical">none</strong>` : (leader ?? unknownCell),
       },
       { title: 'Member', cell: ({ member }) => member && memberText(member) },
       ...lagColumns,
       { title: 'Committed offset', cell: ({ committed }) => offsetCell(committed, 'none'), isNumber: true },
       { title: 'High watermark', cell: ({ end }) => offsetCell(end, unknownCell), isNumber: true },
     ],
-    partitions,
+    partitions.items,
   )
-  return markup`<section class="card"><h2>Topics</h2>${byTopic}${more(topics.length - maxTopics, 'topic')}</section>
-<section class="card"><h2>Partitions, worst first</h2>${byPartition}${more(morePartitions, 'partition')}</section>`
+  return markup`<section class="card" id="topics"><h2>Topics</h2>${byTopic}${pager(topicPage, query, { key: 'topic-page', anchor: 'topics' })}</section>
+<section class="card" id="partitions"><h2>Partitions, worst first</h2>${byPartition}${pager(partitions, query, { anchor: 'partitions' })}</section>`
 }

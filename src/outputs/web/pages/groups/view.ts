@@ -52,7 +52,7 @@ export function groupsView(deps: Deps, links: Links, query: URLSearchParams): Pa
     const group = groups?.find((candidate) => candidate.id === id)
     const title = `Consumer group ${truncate(id)}`
     const content =
-      group === undefined ? markup`<p>The exporter does not know this group.</p>` : oneGroup(group, deps, root)
+      group === undefined ? markup`<p>The exporter does not know this group.</p>` : oneGroup(group, deps, links, query)
     return {
       title,
       css,
