@@ -69,6 +69,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['drills-operations',     'all',  'paired', 'pauses, elections and reassignments',       root(drills('operations'))],
   ['drills-causes',         'all',  'paired', 'the causes and costs of failovers',         root(drills('causes'))],
   ['drills-controllers',    'all',  'paired', 'further failures with KRaft',               root(drills('controllers'))],
+  ['drills-topics',         'all',  'paired', "a topic's page and its availability",       drills('topics')],
   ['drills-degraded',       'all',  'paired', 'brokers that respond and do not work',      root(drills('degraded'))],
   ['drills-harm',           'all',  'paired', "requests that hold a broker's threads",     root(shell('npm run trial -- harm last-broker hung-disk --arms one,late'))],
   ['drills-config-lock',    'all',  'paired', "a held lock on a broker's configs",         root(shell('npm run trial -- harm config-lock --arms late'))],

@@ -128,6 +128,7 @@ class Drill {
       moment: () => this.#session.moment,
       command: (args) => this.#runningExporter.command(args).catch(blameExporter),
       json: (path) => this.#runningExporter.json(path).catch(blameExporter),
+      text: (path) => this.#runningExporter.text(path).catch(blameExporter),
       act: (verb, unit) => this.#act(verb, [unit]),
       print: (text) => this.#session.print('act', text),
       hasCanary: this.#options.hasCanary === true,

@@ -116,6 +116,8 @@ export interface RunningDrill {
   readonly command: (args: readonly string[]) => Promise<Finished>
   /** Gets one of the exporter's JSON routes. */
   readonly json: (path: string) => Promise<unknown>
+  /** Gets one of its pages. */
+  readonly text: (path: string) => Promise<string>
   readonly act: (verb: Verb, unit: Unit) => Promise<void>
   /** Adds a line to the timeline. */
   readonly print: (text: string) => void

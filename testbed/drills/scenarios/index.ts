@@ -7,6 +7,7 @@ import { FAILOVERS } from './failovers.ts'
 import { KRAFT } from './kraft.ts'
 import { NO_COORDINATOR } from './no-coordinator.ts'
 import { OPERATOR } from './operator.ts'
+import { TOPIC_OWNER } from './topic-owner.ts'
 
 export const SCENARIOS: readonly Scenario[] = [
   ...BROKERS,
@@ -16,5 +17,6 @@ export const SCENARIOS: readonly Scenario[] = [
   ...OPERATOR,
   ...FAILOVERS,
   ...ADVICE,
+  TOPIC_OWNER,
   ...DEGRADED,
 ]

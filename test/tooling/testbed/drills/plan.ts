@@ -40,6 +40,10 @@ export const SETS: Readonly<Record<string, readonly ClusterPlan[]>> = {
     { kafka: '3.9.1', drills: ['KRAFT-SEPARATE'] },
     { kafka: '4.1.1', drills: ['KRAFT-ELR'] },
   ],
+  topics: [
+    { kafka: '4.4.0', drills: ['TOPIC-OWNER'] },
+    { kafka: '3.9.1', drills: ['TOPIC-OWNER'] },
+  ],
   // Each fault once. `npm run trial -- drill degraded` runs them on every version, with and without the canary.
   degraded: [
     { kafka: '3.9.1', drills: ['NO-FETCH', 'THROTTLE'] },
