@@ -92,6 +92,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     render: onSource('bench/render.ts', 'serving /metrics, compared with prom-client'),
     rules: onSource('bench/rules.ts', 'the time that Prometheus spends on the rules'),
     slow: onBuild('bench/slow.ts', 'how slow a cluster can still be read, compared with kafka_exporter'),
+    topics: onBuild('bench/topics.ts', 'time and size of the pages for topics, and of the search'),
     soak: onBuild('bench/soak.ts', 'growth through faults, reloads and churn'),
   },
 }

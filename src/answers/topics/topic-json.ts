@@ -7,6 +7,7 @@ import type { Replica } from '../../engine/questions/partitions/affected.ts'
 import type { GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 import type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
 import type { TopicLevel } from '../../engine/tracking/topic-verdicts.ts'
+import type { ForecastStatus } from '../risks/forecasts.ts'
 import type { RiskStatus } from '../risks/report.ts'
 
 export type { Answer, PartitionState, TopicLevel }
@@ -63,6 +64,8 @@ export interface TopicStatus extends TopicSummary {
   readonly groupGaps: readonly string[]
   /** The risks of the topic, of its brokers and of the whole cluster, worst first. */
   readonly risks?: readonly TopicRisk[] | undefined
+  /** What is about to run out there, the soonest first. */
+  readonly forecasts: readonly ForecastStatus[]
 }
 
 export interface PartitionStatus {

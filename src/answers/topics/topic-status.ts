@@ -25,11 +25,12 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import { listOf } from '../../model/helpers/int-lists.ts'
 import { pageOf } from '../../model/helpers/paging.ts'
 import { truncate } from '../../model/text/text.ts'
-import { riskReportOf } from '../risks/report.ts'
+import type { ForecastStatus } from '../risks/forecasts.ts'
+import { riskReportOf, type RiskStatus } from '../risks/report.ts'
 import { diagnosisLabels } from '../status/group-diagnosis.ts'
 import { groupListOf } from '../status/groups.ts'
 import { nearestNames } from './names.ts'
-import type { PartitionStatus, TopicRisk, TopicStatus, UnknownTopic } from './topic-json.ts'
+import type { PartitionStatus, TopicStatus, UnknownTopic } from './topic-json.ts'
 import { topicGaps, topicSummaryOf, type WantsTopic } from './topic-list.ts'
 
 export interface TopicRequest {
@@ -62,7 +63,7 @@ export function topicStatusOf(state: State, request: TopicRequest): TopicStatus 
     partitions: rows.items.map((row) => partitionStatusOf(state, table, row)),
     morePartitions: rows.total - rows.end,
     ...groupsOf(state, request),
-    risks: risksOfTopic(state, table, topic),
+    ...risksOfTopic(state, table, topic),
   }
 }
 
@@ -149,12 +150,15 @@ function groupsOf(
   return { groups: all && groups, groupCount: all?.length, groupGaps: groupListOf(state).gaps }
 }
 
-function risksOfTopic(state: State, table: PartitionTable, topic: Topic): readonly TopicRisk[] | undefined {
+function risksOfTopic(state: State, table: PartitionTable, topic: Topic): Pick<TopicStatus, 'risks' | 'forecasts'> {
   const brokers = new Set([...new Set(replicaBrokers(table, topic))].map(String))
-  return riskReportOf(state)
-    .risks?.filter(({ scope, names }) => {
-      if (scope === 'topic') return names.includes(topic.name)
-      return scope === 'cluster' || names.some((id) => brokers.has(id))
-    })
-    .map(({ scope, risk, severity, title, effect }) => ({ scope, risk, severity, title, effect }))
+  const { risks, forecasts } = riskReportOf(state)
+  const isOwnRisk = ({ scope, names }: RiskStatus): boolean =>
+    scope === 'topic' ? names.includes(topic.name) : scope === 'cluster' || names.some((id) => brokers.has(id))
+  const isOwnForecast = ({ subject: { topic: name, broker } }: ForecastStatus): boolean =>
+    name === undefined ? broker === undefined || brokers.has(broker) : name === topic.name
+  return {
+    risks: risks?.filter(isOwnRisk).map(({ scope, risk, severity, title, effect }) => ({ scope, risk, severity, title, effect })),
+    forecasts: forecasts.filter(isOwnForecast),
+  }
 }

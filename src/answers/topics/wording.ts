@@ -22,7 +22,7 @@ const gapTexts: Readonly<Record<ToleranceGap, string>> = {
 /** Completes "3 partitions", in the singular and in the plural. */
 const predicates: Readonly<Partial<Record<PartitionState, readonly [string, string]>>> = {
   leaderless: ['has no leader', 'have no leader'],
-  unreachable_leader: ['has a leader that the exporter cannot reach', 'have a leader that the exporter cannot reach'],
+  unreachable_leader: ['has no reachable leader', 'have no reachable leader'],
   under_min_isr: ['is under min ISR', 'are under min ISR'],
   stalled: ['does not complete writes', 'do not complete writes'],
   never_writable: ['has fewer replicas than min.insync.replicas', 'have fewer replicas than min.insync.replicas'],

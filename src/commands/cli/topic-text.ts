@@ -39,7 +39,7 @@ export function topicText(topic: TopicJson | UnknownTopic, pageUrl: string): str
     ...section('Consumer groups', [...topic.groupGaps, ...groups.map(groupLine), ...more(groupCount - groups.length)]),
     ...section(
       'Risks',
-      risks?.map(({ severity, scope, title }) => `${severity} (${scope}): ${title}`) ?? ['Not known.'],
+      [...topic.forecasts.map(({ text }) => text), ...(risks?.map(({ severity, scope, title }) => `${severity} (${scope}): ${title}`) ?? ['Not known.'])],
     ),
     ...section('Incidents', [
       ...incidents.map(

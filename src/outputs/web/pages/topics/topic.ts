@@ -1,4 +1,5 @@
 /** The page of one topic. First comes the answer, then its partitions, consumer groups, risks, incidents and availability. */
+import { timeLeftText } from '../../../../answers/risks/forecasts.ts'
 import { ageText } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { answerLabels, factTexts } from '../../../../answers/topics/labels.ts'
@@ -141,15 +142,22 @@ const riskScopes: Readonly<Record<TopicRisk['scope'], string>> = {
   cluster: 'The cluster',
 }
 
-function risksCard({ risks }: TopicJson, root: string): Html {
+function risksCard({ risks, forecasts }: TopicJson, root: string): Html {
   const items = risks?.map(
     ({ scope, risk, severity, title, effect }) =>
       markup`<li><span class="badge ${riskLevels[severity]}">${severity}</span> ${riskScopes[scope]}: <a href="${root}risks#${scope}-${risk}">${title}</a>${scope === 'topic' && markup`<div class="quiet">${sentence(effect)}</div>`}</li>`,
   )
-  const none = markup`<p>The <a href="${root}risks">list of risks</a> has none for this topic. It also says what could not be checked.</p>`
-  const list = items && (items.length === 0 ? none : markup`<ul class="plain name">${items}</ul>`)
-  const aside = markup`<a href="${root}risks">all risks, with their fixes</a>`
-  return card('risks', 'Risks', list ?? markup`<p>${symbolOf('unknown')} The risks are not known.</p>`, aside)
+  const coming = forecasts.map(
+    (forecast) =>
+      markup`<li><span class="badge ${forecast.severity === 'note' ? 'unknown' : forecast.severity}">${timeLeftText(forecast)}</span> ${sentence(forecast.text)}</li>`,
+  )
+  const all = [...coming, ...(items ?? [])]
+  const none = markup`<p>No risk was found in <a href="${root}risks">what could be checked</a>.</p>`
+  const body = [
+    all.length > 0 && markup`<ul class="plain name">${all}</ul>`,
+    risks === undefined ? markup`<p>${symbolOf('unknown')} The risks are not known.</p>` : all.length === 0 && none,
+  ]
+  return card('risks', 'Risks', body, markup`<a href="${root}risks">all risks, with their fixes</a>`)
 }
 
 function incidentsCard({ topic, incidents, moreIncidents, recordedSince }: TopicJson, root: string): Html {
