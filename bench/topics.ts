@@ -97,7 +97,7 @@ function commandMs(url: string): Promise<number> {
   const env = { PATH: process.env['PATH'], TIMEFORMAT: '%U %S' }
   return new Promise((resolve) => {
     execFile('bash', ['-c', 'time "$@"', 'bash', ...command], { env, timeout: 30_000 }, (_, stdout, stderr) => {
-      const [user = NaN, system = NaN] = stderr.split(' ').map(Number)
+      const [user = NaN, system = NaN] = (stderr.trim().split('\n').at(-1) ?? '').split(' ').map(Number)
       resolve(stdout.includes('\nPartitions') ? (user + system) * 1_000 : Number.NaN)
     })
   })

@@ -19,6 +19,8 @@ import { dateText, dayMs, momentText, utc } from './time.ts'
 export interface ListOptions extends ReportOptions {
   /** The address of an incident's report, relative to the page. */
   readonly hrefOf: (incident: Incident) => string
+  /** Replaces the sentences on the whole impact, in the list of one topic. */
+  readonly noteOf?: (incident: Incident) => string | undefined
 }
 
 export interface StripOptions extends Pick<ListOptions, 'hrefOf'> {
@@ -41,9 +43,9 @@ const totalTexts = new Map<Category, (number: number) => string>([
 const worstFirst = [...totalTexts.keys()]
 
 /** One row for each incident, in the given order. Belongs inside an element of the class `ir`. */
-export function incidentList(incidents: readonly Incident[], now: number, { hrefOf, zone = utc }: ListOptions): Html {
+export function incidentList(incidents: readonly Incident[], now: number, { hrefOf, noteOf, zone = utc }: ListOptions): Html {
   const rows = incidents.map((incident) => {
-    const what = markup`<a href="${hrefOf(incident)}">${incident.title}</a><div class="ir-quiet">${sentence(outcomeOf(incident))}</div>`
+    const what = markup`<a href="${hrefOf(incident)}">${incident.title}</a><div class="ir-quiet">${sentence(noteOf?.(incident) ?? outcomeOf(incident))}</div>`
     const cost = markup`<span class="ir-quiet">impact</span> <b>${impactText(incident)}</b> <div class="ir-quiet">incident ${lengthText(incident, incident, now)}</div>${incident.isLowerBound && markup` <div class="ir-quiet">(lower bounds)</div>`}`
     return markup`<li${incident.category === 'outage' && markup` class="ir-outage"`}><time>${momentText(incident.from, zone)}</time> <span class="ir-badges">${badgesOf(incident)}</span> <div class="ir-what">${what}</div> <div class="nowrap">${cost}</div></li>\n`
   })

@@ -29,13 +29,14 @@ import {
   type Statement,
   type ReportOptions,
 } from './summary.ts'
-import { faultsTable, groupsTable, lostRecordsTable, topicsTable, type AmountTable } from './tables.ts'
+import { faultsTable, groupsTable, lostRecordsTable, topicsTable, type AmountTable, type Hrefs } from './tables.ts'
 import { utc, zoneText } from './time.ts'
 import { timelineSvg } from './timeline.ts'
 
 export interface HtmlOptions extends ReportOptions {
   /** The level of the title: 1 (the default) if the incident is the whole page, 2 if it is one of several. */
   readonly headingLevel?: 1 | 2 | undefined
+  readonly hrefs?: Hrefs | undefined
   /** Links and buttons, shown below the summary. */
   readonly actions?: readonly Html[] | undefined
 }
@@ -62,9 +63,9 @@ const chartMargin = 0.05
 export function incidentHtml(incident: Incident, now: number, options: HtmlOptions = {}): Html {
   const context = { incident, now, zone: options.zone ?? utc, level: options.headingLevel ?? 1 }
   const faults = amountsCard(context, 'Faults, in the order seen', 'faults', faultsTable(incident, context.zone))
-  const lost = amountsCard(context, 'Data loss', 'lost', lostRecordsTable(incident))
-  const topics = amountsCard(context, 'Topics', 'topics', topicsTable(incident))
-  const groups = amountsCard(context, 'Consumer groups', 'groups', groupsTable(incident))
+  const lost = amountsCard(context, 'Data loss', 'lost', lostRecordsTable(incident, options.hrefs))
+  const topics = amountsCard(context, 'Topics', 'topics', topicsTable(incident, options.hrefs))
+  const groups = amountsCard(context, 'Consumer groups', 'groups', groupsTable(incident, options.hrefs))
   const parts = [
     headOf(context, options),
     warningsCard(context),

@@ -13,17 +13,18 @@ const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|:\d{4,5}\b|\+?\b${am
  */
 const command = /(?<=^|[ (])`([^` ]+ [^`]+)`(?=$|[ .,:;)])/
 
-export function sentence(text: string): HtmlValue {
+/** `renderText` renders what is outside the commands. */
+export function sentence(text: string, renderText = keptTogether): HtmlValue {
   return text
     .split(command)
-    .map((part, index) => (index % 2 === 1 ? markup`<code>${keptTogether(part)}</code>` : keptTogether(part)))
+    .map((part, index) => (index % 2 === 1 ? markup`<code>${keptTogether(part)}</code>` : renderText(part)))
 }
 
 /**
  * Prevents line breaks inside flags, ports and amounts. It uses an element and not a no-break space, so that copied
  * text can be searched for and used in a command.
  */
-function keptTogether(text: string): HtmlValue {
+export function keptTogether(text: string): HtmlValue {
   // With a capture group, `split` puts the matches at the odd indexes.
   return text
     .split(unbreakable)

@@ -25,6 +25,12 @@ export interface AmountTable {
 const notListed = (number: number, what: string): string[] =>
   number === 0 ? [] : [`Not listed: ${count(number, `more ${what}`)}.`]
 
+/** The addresses of the pages of topics and groups. A report of `analyze` has none. */
+export interface Hrefs {
+  readonly topic: (name: string) => string
+  readonly group: (id: string) => string | undefined
+}
+
 /** The title and the summary have room for this many faults. */
 const maxFaultsInHead = 3
 
@@ -46,10 +52,11 @@ function offlineText(offline: TopicImpact['offline']): readonly string[] {
   ]
 }
 
-export const topicsTable = (incident: Incident): AmountTable => ({
+export const topicsTable = (incident: Incident, hrefs?: Hrefs): AmountTable => ({
   header: ['topic', 'no writes', 'no reads', 'partitions'],
   rows: incident.topics.map(({ topic, isInternal, unwritableMs, unreadableMs, partitions, offline, evidence }) => ({
     name: topic,
+    href: hrefs?.topic(topic),
     tag: [...(isInternal ? ['internal'] : []), ...offlineText(offline)].join('; ') || undefined,
     amounts: [measured(unwritableMs), measured(unreadableMs), thousands(partitions)],
     evidence,
@@ -63,10 +70,11 @@ export const topicsTable = (incident: Incident): AmountTable => ({
 /** Kafka limits a topic's name to this length, but a group id may have 32,767 characters. */
 const maxNameLength = 249
 
-export const groupsTable = (incident: Incident): AmountTable => ({
+export const groupsTable = (incident: Incident, hrefs?: Hrefs): AmountTable => ({
   header: ['consumer group', 'blocked'],
   rows: (incident.groups ?? []).map(({ group, stalledMs }) => ({
     name: truncate(group, maxNameLength),
+    href: hrefs?.group(group),
     amounts: [measured(stalledMs)],
   })),
   notes: [
@@ -75,10 +83,11 @@ export const groupsTable = (incident: Incident): AmountTable => ({
   ],
 })
 
-export const lostRecordsTable = ({ dataLoss }: Incident): AmountTable => ({
+export const lostRecordsTable = ({ dataLoss }: Incident, hrefs?: Hrefs): AmountTable => ({
   header: ['topic', 'lost'],
   rows: dataLoss.topics.map(({ topic, records: lost }) => ({
     name: topic,
+    href: hrefs?.topic(topic),
     amounts: [lost === undefined ? 'number not known' : records(lost)],
   })),
   notes: [],

@@ -70,7 +70,7 @@ export function topicJson(deps: WebDeps, query: URLSearchParams, partitionsPerPa
   }
 }
 
-function topicIncidentJson({ incident, impact, isCertain, hasLostRecords }: TopicIncident): TopicIncidentJson {
+export function topicIncidentJson({ incident, impact, isCertain, hasLostRecords }: TopicIncident): TopicIncidentJson {
   const { id, title, category, from, until, isLowerBound } = incident
   return {
     id,

@@ -1,5 +1,6 @@
 /** The content of the pages `/incidents` and `/incidents/ID`. Every link is relative to the page that it is on. */
 import type { Availability } from '../../../model/records/availability.ts'
+import { pageOf } from '../../../model/helpers/paging.ts'
 import { markup, type Html } from '../../../model/text/html.ts'
 import type { Incident } from '../../../model/records/incident.ts'
 import { count } from '../../../model/text/text.ts'
@@ -8,35 +9,52 @@ import { availabilityJson, type AvailabilityJson } from '../../report/availabili
 import { coverageNotes, definition, figuresLine } from '../../report/availability-text.ts'
 import { incidentList, incidentStrip, stripDays } from '../../report/history.ts'
 import { incidentHtml } from '../../report/html.ts'
+import { topicImpactText } from '../../report/topic-impact-text.ts'
+import { incidentsOfTopic } from '../../report/topic-incidents.ts'
+import { topicIncidentJson } from '../api/topics.ts'
 import { availabilityHref } from './availability.ts'
 import { copyButton } from './copy.ts'
+import { groupHref, topicHref, topicLink } from './links.ts'
+import { pager } from './pager.ts'
 
-/** The most incidents in the list, which keeps the page under 200 kB. The strip and the JSON cover all incidents. */
-const maxListed = 200
+/** That keeps the page under 200 kB. The strip and the JSON cover all incidents. */
+const incidentsPerPage = 200
 
 /** The address of an incident's page, from a page at the root such as `/` or `/incidents`. */
 export const incidentHref = ({ id }: Pick<Incident, 'id'>): string => `incidents/${encodeURIComponent(id)}`
 
-/** `incidents`: the newest first. `recordedSince`: since when the record of incidents is complete. */
+/**
+ * `all`: the newest first. `recordedSince`: since when the record of incidents is complete. `query` selects a page, and
+ * the incidents of one topic.
+ */
 export function incidentListView(
-  incidents: readonly Incident[],
+  all: readonly Incident[],
   now: number,
   recordedSince?: number,
   availability?: Availability,
+  query = new URLSearchParams(),
 ): Html {
-  const listed = incidents.slice(0, maxListed)
-  const older = incidents.length - listed.length
-  const list =
-    listed.length === 0
-      ? markup`<p>No incident has been recorded. An outage, a loss of redundancy or a rolling restart appears here as soon as it begins.</p>`
-      : incidentList(listed, now, { hrefOf: incidentHref })
+  const topic = query.get('topic') || undefined
+  const ofTopic = topic === undefined ? undefined : incidentsOfTopic(all, topic)
+  const incidents = ofTopic?.map(({ incident }) => incident) ?? all
+  const impacts = new Map(ofTopic?.map((each) => [each.incident, topicImpactText(topicIncidentJson(each))]))
+  const page = pageOf(incidents, incidentsPerPage, query.get('page'))
+  const none =
+    topic === undefined
+      ? 'No incident has been recorded. An outage, a loss of redundancy or a rolling restart appears here as soon as it begins.'
+      : 'No incident that affected this topic has been recorded.'
+  const options = { hrefOf: incidentHref, noteOf: (incident: Incident) => impacts.get(incident) }
+  const list = incidents.length === 0 ? markup`<p>${none}</p>` : incidentList(page.items, now, options)
+  const filter =
+    topic !== undefined &&
+    markup`<p id="filter">Only those that affected, or may have affected, the topic ${topicLink(topic, './')}. <a href="incidents">All incidents</a></p>`
   const byTopic = availability && availabilityCard(availabilityJson(availability))
   return markup`<div class="ir">
-<section class="ir-card"><h1 class="ir-heading">Incidents of the last ${stripDays} days</h1>
+<section class="ir-card"><h1 class="ir-heading">Incidents of the last ${stripDays} days</h1>${filter}
 ${incidentStrip(incidents, now, { hrefOf: incidentHref, recordedSince })}${availability && markup`<p class="ir-links"><a href="#availability">Availability of each topic</a></p>`}</section>
 <section class="ir-card"><h2 class="ir-heading">Newest first</h2>
-${list}
-<p class="ir-quiet">${older > 0 && `Not listed: ${count(older, 'older incident')}. `}<a href="api/v1/incidents">All incidents as JSON</a></p></section>
+${list}${pager(page, query)}
+<p class="ir-quiet"><a href="api/v1/incidents">All incidents as JSON</a></p></section>
 ${byTopic}</div>`
 }
 
@@ -47,7 +65,7 @@ function availabilityCard(availability: AvailabilityJson): Html {
     markup`<a href="${availabilityHref({ page: '2' })}#topics">${count(moreTopics, 'more topic')}</a> `
   return markup`<section class="ir-card ir-availability" id="availability"><h2 class="ir-heading">Availability for writes, last ${stripDays} days</h2>
 <p><b>The cluster: ${figuresLine(cluster, availability)}.</b> ${coverageNotes(availability).join(' ')}</p>
-${topicsHtml(availability, (topic) => availabilityHref({ topic }))}<p class="ir-quiet">${definition}</p>
+${topicsHtml(availability, (topic) => `${topicHref(topic, './')}#availability`)}<p class="ir-quiet">${definition}</p>
 <p class="ir-links">${rest}<a href="${availabilityHref({ period: 'last-month' })}">Last month, and other dates</a></p></section>\n`
 }
 
@@ -59,5 +77,6 @@ export function incidentView(incident: Incident, now: number, cluster?: string):
     markup`<a href="${markdown}" download="incident-${incident.id}.md">Download</a>`,
     markup`<a href="../incidents">All incidents</a>`,
   ]
-  return incidentHtml(incident, now, { actions, cluster })
+  const hrefs = { topic: (name: string) => topicHref(name, '../'), group: (id: string) => groupHref(id, '../') }
+  return incidentHtml(incident, now, { actions, cluster, hrefs })
 }

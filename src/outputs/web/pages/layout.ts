@@ -8,6 +8,7 @@ import { runbookPathOf } from '../../../model/text/runbook-link.ts'
 import { timeOfDay } from '../../../model/text/text.ts'
 import { momentText, utc } from '../../report/time.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
+import type { KnownNames } from '../../../answers/topics/search.ts'
 import { refreshScript, refreshSeconds } from './refresh.ts'
 import { baseCss } from './style.ts'
 
@@ -30,7 +31,7 @@ const sections = {
   incidents: { label: 'Incidents', path: 'incidents' },
   topics: { label: 'Topics', path: 'topics' },
   availability: { label: 'Availability', path: 'availability' },
-  groups: { label: 'Consumer groups', path: 'groups' },
+  groups: { label: 'Groups', path: 'groups' },
   risks: { label: 'Risks', path: 'risks' },
   exporter: { label: 'Exporter', path: 'exporter' },
   runbook: { label: 'Runbook', path: 'runbook' },
@@ -46,6 +47,8 @@ export interface Links {
   /** The relative path from this page to the overview, ending in a slash: `./` or `../`. */
   readonly root: string
   readonly hasRunbook: boolean
+  /** Absent on a page about several clusters. */
+  readonly names?: KnownNames
 }
 
 export interface Frame extends Links {

@@ -4,6 +4,7 @@ import { markup } from '../../../model/text/html.ts'
 import { usualListedTopics } from '../../../answers/incidents/availability-query.ts'
 import { incidentMarkdown } from '../../report/markdown.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
+import { knownNames } from '../../../answers/topics/search.ts'
 import type { WebDeps } from '../contract.ts'
 import { availabilityView } from './availability.ts'
 import { exporterView } from './exporter-view.ts'
@@ -32,7 +33,8 @@ export function browserPages(deps: WebDeps): readonly Page[] {
         deps.incidents(),
         deps.now(),
         deps.recordedSince(),
-        deps.availability(query.get('topic') ?? undefined, { limit: usualListedTopics }),
+        deps.availability(query.get('topic') || undefined, { limit: usualListedTopics }),
+        query,
       ),
     })),
     { path: '/incidents/ID.md', pattern: /^\/incidents\/[^/]+\.md$/, handler: markdownOfIncident(deps) },
@@ -41,7 +43,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
     page('/availability', 'availability', ({ query }) => availabilityView(deps, query)),
     page('/groups', 'groups', ({ links, query }) => groupsView(deps, links, query)),
     page('/search', 'search', ({ links, query }) => searchView(deps, links, query)),
-    page('/risks', 'risks', () => risksView(deps)),
+    page('/risks', 'risks', ({ links }) => risksView(deps, links)),
     page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),
     ...manualViews(deps).map(({ path, view }) => page(path, 'runbook', view)),
   ]
@@ -95,7 +97,8 @@ function handlerOf(deps: WebDeps, section: SectionName, render: Render): Request
     // Read everything from one state, so that the parts of a page cannot contradict each other.
     const { status, content } = deps.atOneInstant(() => {
       const current = deps.status()
-      return { status: current, content: render({ path: request.path, status: current, links, query }) }
+      const named = { ...links, names: knownNames(deps.state()) }
+      return { status: current, content: render({ path: request.path, status: current, links: named, query }) }
     })
     const scope = deps.fleetMember === undefined ? 'single' : 'member'
     const ofProcess = { telemetryPath: deps.telemetryPath, reloadFailedAt: deps.reloadFailedAt?.() }

@@ -64,7 +64,7 @@ const frame = `
 .bar a:hover, .bar a[aria-current] { border-color: currentColor }
 .bar a.badge { padding: .1rem .6rem; border: 0; color: var(--card) }
 .bar a:focus-visible { outline-color: var(--on-bar); outline-offset: -2px }
-#search { display: flex; flex: 1 1 13rem; max-width: 19rem; margin: .3rem 0 .3rem auto }
+#search { display: flex; flex: 1 1 11rem; max-width: 19rem; margin: .3rem 0 .3rem auto }
 #search :is(input, button) { height: 1.85rem; padding: 0 .6rem; border: 1px solid #7b828c; background: #33383f; color: var(--on-bar); font: inherit; font-size: .88rem }
 #search input { flex: 1; width: 0; border-radius: 6px 0 0 6px; appearance: none }
 #search input::placeholder { color: #c4c9d1; opacity: 1 }
@@ -85,7 +85,7 @@ footer nav a { display: inline-block; margin-right: 1rem; padding: .25rem 0 }
   .bar { padding: 0 .75rem; column-gap: .5rem }
   .bar .cluster { padding-bottom: 0 }
   .bar nav { order: 1; width: 100%; column-gap: .85rem; font-size: .88rem }
-  .bar a { padding: .35rem 0 .2rem }
+  .bar a { padding: .3rem 0 .1rem }
   .now { margin-left: auto }
   #search { order: 2; flex-basis: 100%; max-width: none; margin: .15rem 0 .45rem }
   #search input { font-size: 16px }

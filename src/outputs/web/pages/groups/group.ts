@@ -18,6 +18,7 @@ import type { WebDeps } from '../../contract.ts'
 import type { Links } from '../layout.ts'
 import { topicLink } from '../links.ts'
 import { pager } from '../pager.ts'
+import { prose } from '../prose.ts'
 import { dataTable, numberText, unknownCell } from '../view-table.ts'
 import { labelLinks, lagColumns, limitCell, stateLabel } from './cells.ts'
 import { historyText, scaledChart, trendText } from './chart.ts'
@@ -55,8 +56,8 @@ export function oneGroup(
   // Draw a limit only if it applies to all of the group's topics, because the charts show the whole group.
   const limit = limits.length === 1 && limits[0]?.isIgnored === false ? limits[0] : undefined
   const detail = groupDetailOf(state, id, query.get('page'))
-  return markup`<section class="card"><p>${stateLabel(level, label)} ${text} ${cause && causeTexts[cause]}</p>
-${advice !== '' && markup`<p><strong>To do:</strong> ${advice}</p>`}${commands}
+  return markup`<section class="card"><p>${stateLabel(level, label)} ${prose(text, links)} ${cause && causeTexts[cause]}</p>
+${advice !== '' && markup`<p><strong>To do:</strong> ${prose(advice, links)}</p>`}${commands}
 <p>Limit: ${limitCell(limits, level !== 'idle' && !verdict.isMissing && exceeds(verdict) === true)} ${labelLinks(limits, root)}</p>
 ${facts && markup`<p class="quiet">${facts.join(', ')}</p>`}</section>
 <section class="card"><h2>Lag in the last ${historyText}</h2><div class="charts">

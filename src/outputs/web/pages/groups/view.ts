@@ -20,6 +20,7 @@ import type { WebDeps } from '../../contract.ts'
 import { symbolOf, type Links, type PageContent } from '../layout.ts'
 import { groupLink } from '../links.ts'
 import { pager } from '../pager.ts'
+import { prose } from '../prose.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from '../view-table.ts'
 import { alertingNote, alertLines } from './alerts.ts'
 import { labelLinks, lagColumns, levelSymbol, limitCell, stateLabel } from './cells.ts'
@@ -101,7 +102,7 @@ function groupList(
   const page = pageOf(groups, groupsPerPage, query.get('page'))
   const columns: readonly Column<GroupVerdict>[] = [
     { title: 'Group', cell: ({ id }) => groupLink(id, links.root) },
-    { title: 'State', cell: (group) => [stateCell(group), alertLines(alerts.get(group.id), links)], isWide: true },
+    { title: 'State', cell: (group) => [stateCell(group, links), alertLines(alerts.get(group.id), links)], isWide: true },
     ...lagColumns,
     {
       title: 'Limit',
@@ -119,9 +120,9 @@ function groupList(
 <p class="quiet">The age is that of the oldest unread record. A group is behind from an age of one minute, and alerts above its limit. Topics that a group no longer consumes are not counted.</p>`
 }
 
-function stateCell(group: GroupVerdict): Html {
+function stateCell(group: GroupVerdict, links: Links): Html {
   const { label, text } = wordingOf(group)
-  return markup`${stateLabel(group.level, label)}${text !== '' && markup` <span class="quiet">${text}</span>`}`
+  return markup`${stateLabel(group.level, label)}${text !== '' && markup` <span class="quiet">${prose(text, links)}</span>`}`
 }
 
 function limitTable(entries: ReadonlyMap<GroupLimit, number>, root: string): HtmlValue {

@@ -9,7 +9,10 @@ import { replicaCss } from '../replicas.ts'
 import { dataTable, numberText, tableCss, unknownCell } from '../view-table.ts'
 
 export const topicCss = `${tableCss}${replicaCss}
-.topic { max-width: 72rem }
+.topic { max-width: 80rem }
+.lasted { display: inline-block; font-size: .85rem }
+.data strong + .quiet { margin-left: .3rem }
+.data th .quiet { font-weight: 400 }
 .answer { border-left: 7px solid var(--state) }
 .answer.critical { background: var(--critical-soft) }
 .answer .headline { font-size: 1.2rem; font-weight: 700; line-height: 1.3 }
@@ -25,7 +28,8 @@ export const topicCss = `${tableCss}${replicaCss}
 @media (max-width: 60rem) {
   #partitions tbody th { flex-basis: auto }
   #partitions tbody th::before { content: "Partition " }
-  #partitions .line { flex-basis: 60% }
+  #partitions .line { flex-basis: 60%; flex-grow: 1 }
+  #partitions .lasted { margin-left: 0 }
 }
 @media (max-width: 46rem) { .answer .headline { font-size: 1.05rem } .answer dd { font-size: 1rem } }
 `

@@ -20,13 +20,15 @@ import { badge, symbolOf, type Level, type Links, type PageContent } from '../la
 import { groupLink, hrefTo, topicLink } from '../links.ts'
 import { card } from '../overview/parts.ts'
 import { pager } from '../pager.ts'
+import { prose } from '../prose.ts'
 import { chip, replicaLegend } from '../replicas.ts'
 import { dataTable, unknownCell, type Column } from '../view-table.ts'
 import { answerLevels, partitionLabel, topicCss } from './cells.ts'
 
 const partitionsPerPage = 25
 
-export function oneTopic(deps: WebDeps, status: Status, { root }: Links, query: URLSearchParams): PageContent {
+export function oneTopic(deps: WebDeps, status: Status, links: Links, query: URLSearchParams): PageContent {
+  const { root } = links
   const topic = topicJson(deps, query, partitionsPerPage)
   const title = `Topic ${topic.topic}`
   const frame = (content: HtmlValue): Html =>
@@ -34,7 +36,7 @@ export function oneTopic(deps: WebDeps, status: Status, { root }: Links, query: 
   // The page of an unknown topic is refreshed too, because the topic may be about to be created.
   if ('nearest' in topic) return { title, css: topicCss, body: frame(unknownCard(topic, root)), httpStatus: 404 }
   const cards = [
-    answerCard(topic, status, root),
+    answerCard(topic, status, links),
     partitionsCard(topic, query),
     groupsCard(topic, root, query),
     risksCard(topic, root),
@@ -52,7 +54,7 @@ ${names.length > 0 && markup`<p>The nearest names:</p><ul class="name" id="neare
 <p><a href="${root}topics">All topics</a></p></section>`
 }
 
-function answerCard(topic: TopicJson, status: Status, root: string): Html {
+function answerCard(topic: TopicJson, status: Status, links: Links): Html {
   const { level, summary, writes, reads, toleratedFailures: failures, notChecked } = topic
   const figure = (name: string, tone: Level, value: string): Html =>
     markup`<div><dt>${name}</dt><dd class="${tone}">${value}</dd></div>`
@@ -68,7 +70,7 @@ function answerCard(topic: TopicJson, status: Status, root: string): Html {
   ]
   const ofCluster =
     status.level !== 'ok' &&
-    markup`<p class="of-cluster name">${symbolOf(status.level)} <strong>The cluster:</strong> ${sentence(status.summary)} <a href="${root}">What to do</a></p>`
+    markup`<p class="of-cluster name">${symbolOf(status.level)} <strong>The cluster:</strong> ${prose(status.summary, links)} <a class="nowrap" href="${links.root}">What to do</a></p>`
   return markup`<section class="card answer ${level}" id="answer" aria-label="Answer">
 <p class="headline" role="status">${badge(level)} ${sentence(summary)}</p>
 <dl>${figures}</dl>
@@ -81,7 +83,7 @@ function partitionsCard(topic: TopicJson, query: URLSearchParams): Html {
   const stateCell = ({ state, since, mayBeOlder }: PartitionStatus): HtmlValue => [
     partitionLabel(state),
     since !== undefined &&
-      markup` <span class="quiet">no writes for ${mayBeOlder && 'at least '}${sentence(ageText(since, time))}</span>`,
+      markup` <span class="quiet lasted">no writes for ${mayBeOlder && 'at least '}${sentence(ageText(since, time))}</span>`,
   ]
   const columns: readonly Column<PartitionStatus>[] = [
     { title: 'Partition', cell: ({ partition }) => partition },
