@@ -1,6 +1,7 @@
 /** The routes of one cluster. Without `clusters:` they are at the root; fleet-routes.ts puts them below a name. */
 import type { Express, RequestHandler } from 'express'
 import { incidentListJson } from '../report/json.ts'
+import { incidentsOfTopic } from '../report/topic-incidents.ts'
 import { groupsJsonOf } from '../../answers/status/groups-json.ts'
 import { whyForbidden } from './http/access.ts'
 import { defaultWebLimits, type FailoverList, type WebDeps } from './contract.ts'
@@ -62,8 +63,12 @@ function readiness(deps: WebDeps): RequestHandler {
 
 function incidents(deps: WebDeps): RequestHandler {
   return (request, response) => {
-    const topic = queryOf(request).get('topic') ?? undefined
-    const list = deps.atOneInstant(() => incidentListJson(deps.incidents(), deps.now(), deps.availability(topic)))
+    const topic = queryOf(request).get('topic') || undefined
+    const list = deps.atOneInstant(() => {
+      const all = deps.incidents()
+      const listed = topic === undefined ? all : incidentsOfTopic(all, topic).map(({ incident }) => incident)
+      return incidentListJson(listed, deps.now(), deps.availability(topic))
+    })
     sendJson(response, 200, list)
   }
 }

@@ -77,10 +77,10 @@ describe('the pages', () => {
     expect(linksOf(incidentView(totalOutage(), sampleNow), page)).toEqual([`/kafka/${page}.md`, '/kafka/incidents'])
   })
 
-  it('say how many incidents the list leaves out', () => {
+  it('lead to the incidents that the first page leaves out', () => {
     const incidents = Array.from({ length: 500 }, (_, i) => daysEarlier(totalOutage(), i / 20))
     const html = String(incidentListView(incidents, sampleNow))
-    expect(html).toContain('Not listed: 300 older incidents')
+    expect(html).toMatch(/Page 1 of 3.*href="\?page=2"/)
     expect(Buffer.byteLength(html)).toBeLessThan(180_000)
   })
 

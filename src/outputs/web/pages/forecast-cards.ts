@@ -4,6 +4,8 @@ import { bytesText, count, durationText } from '../../../model/text/text.ts'
 import { timeLeftText, type ForecastStatus } from '../../../answers/risks/forecasts.ts'
 import type { RiskReport } from '../../../answers/risks/report.ts'
 import { sentence } from '../../report/sentence.ts'
+import type { Links } from './layout.ts'
+import { prose } from './prose.ts'
 
 export const forecastCss = `
 .forecast { display: flex; flex-wrap: wrap; align-items: start; gap: 0 1.5rem }
@@ -16,21 +18,21 @@ export const forecastCss = `
 .forecast .span { display: flex; justify-content: space-between; margin: 0 }
 `
 
-export function forecastCards({ forecasts, moreForecasts }: RiskReport): HtmlValue {
+export function forecastCards({ forecasts, moreForecasts }: RiskReport, links: Links): HtmlValue {
   const isFirstOfKind = (forecast: ForecastStatus): boolean =>
     forecasts.find(({ runbook }) => runbook === forecast.runbook) === forecast
   return [
-    forecasts.map((forecast, i) => forecastCard(forecast, isFirstOfKind(forecast), `forecast-${i}`)),
+    forecasts.map((forecast, i) => forecastCard(forecast, isFirstOfKind(forecast), `forecast-${i}`, links)),
     moreForecasts > 0 && markup`<p class="quiet">Not shown: ${count(moreForecasts, 'later problem')}.</p>`,
   ]
 }
 
 /** Problems of one kind have much the same advice, so only the first shows it unasked. */
-function forecastCard(forecast: ForecastStatus, showsAdvice: boolean, id: string): Html {
+function forecastCard(forecast: ForecastStatus, showsAdvice: boolean, id: string, links: Links): Html {
   const { severity, text, advice } = forecast
   const todo = markup`<p>${sentence(advice)}</p>`
   return markup`<section class="card risk forecast ${severity === 'note' ? 'unknown' : severity}">
-<div><p><span class="badge">${timeLeftText(forecast)}</span> <strong>${sentence(text)}</strong></p>
+<div><p><span class="badge">${timeLeftText(forecast)}</span> <strong>${prose(text, links)}</strong></p>
 ${advice !== '' && (showsAdvice ? todo : markup`<details id="${id}"><summary>What to do</summary>${todo}</details>`)}</div>
 ${freeSpacePlot(forecast)}
 </section>\n`

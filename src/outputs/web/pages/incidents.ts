@@ -60,12 +60,15 @@ ${byTopic}</div>`
 
 function availabilityCard(availability: AvailabilityJson): Html {
   const { cluster, moreTopics } = availability
+  const deleted = new Set(availability.topics.flatMap(({ topic, isDeleted }) => (isDeleted ? topic : [])))
+  const hrefOf = (topic: string): string =>
+    deleted.has(topic) ? availabilityHref({ topic }) : `${topicHref(topic, './')}#availability`
   const rest =
     moreTopics > 0 &&
     markup`<a href="${availabilityHref({ page: '2' })}#topics">${count(moreTopics, 'more topic')}</a> `
   return markup`<section class="ir-card ir-availability" id="availability"><h2 class="ir-heading">Availability for writes, last ${stripDays} days</h2>
 <p><b>The cluster: ${figuresLine(cluster, availability)}.</b> ${coverageNotes(availability).join(' ')}</p>
-${topicsHtml(availability, (topic) => `${topicHref(topic, './')}#availability`)}<p class="ir-quiet">${definition}</p>
+${topicsHtml(availability, hrefOf)}<p class="ir-quiet">${definition}</p>
 <p class="ir-links">${rest}<a href="${availabilityHref({ period: 'last-month' })}">Last month, and other dates</a></p></section>\n`
 }
 

@@ -1,6 +1,6 @@
 /** The view of risks: what is coming, what would make the next failure worse, and what a broker's failure would cost. */
-import { markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
-import { count, fullList, truncate } from '../../../model/text/text.ts'
+import { joinHtml, markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
+import { count, truncate } from '../../../model/text/text.ts'
 import { sentence } from '../../report/sentence.ts'
 import {
   riskReportOf,
@@ -12,10 +12,12 @@ import {
 import { shellLines } from '../../../answers/risks/shell-lines.ts'
 import type { WebDeps } from '../contract.ts'
 import { forecastCards, forecastCss } from './forecast-cards.ts'
-import { symbolOf, type Level, type PageContent } from './layout.ts'
+import { symbolOf, type Level, type Links, type PageContent } from './layout.ts'
+import { hrefTo, topicLink } from './links.ts'
+import { foldOut } from './overview/parts.ts'
 import { dataTable, numberText, tableCss, unknownCell } from './view-table.ts'
 
-/** More names than this go into a fold-out, which lists at most `maxNames`. */
+/** More names than this go into a fold-out, which lists at most `maxNames` topics and links to the rest. */
 const maxInlineNames = 8
 const maxNames = 100
 const maxFailureImpacts = 10
@@ -37,13 +39,13 @@ const css = `${tableCss}${forecastCss}
 
 const levels: Readonly<Record<RiskStatus['severity'], Level>> = { high: 'critical', medium: 'warning', low: 'unknown' }
 
-export function risksView(deps: Pick<WebDeps, 'state'>): PageContent {
+export function risksView(deps: Pick<WebDeps, 'state'>, links: Links): PageContent {
   const report = withoutRepeats(riskReportOf(deps.state()))
   const { risks, steps, checked, unchecked } = report
   const body = markup`<div class="risks"><h1>Risks</h1>
 <p>${summaryOf(report)}</p>
-${forecastCards(report)}
-${risks?.map(riskCard)}
+${forecastCards(report, links)}
+${risks?.map((risk) => riskCard(risk, links))}
 ${steps.length > 0 && markup`<section class="card fixes" id="fixes"><h2>Fixes, in this order</h2><ol>${steps.map(stepItem)}</ol></section>`}
 ${risks && markup`<section class="card"><h2>If one broker failed now</h2>${failureImpactSection(report)}</section>`}
 ${listCard('Checked', checked)}
@@ -73,12 +75,12 @@ function listCard(title: string, sentences: readonly string[]): HtmlValue {
   return items.length > 0 && markup`<section class="card"><h2>${title}</h2><ul>${items}</ul></section>`
 }
 
-function riskCard(risk: RiskStatus): Html {
+function riskCard(risk: RiskStatus, links: Links): Html {
   const { severity, title, effect, fix } = risk
   const id = `${risk.scope}-${risk.risk}`
   return markup`<section class="card risk ${levels[severity]}" id="${id}">
 <h2><span class="badge">${severity}</span> ${title}</h2>
-<dl>${affected(risk, id)}
+<dl>${affected(risk, id, links)}
 <dt>What would happen</dt><dd>${sentence(effect)}</dd>
 <dt>Fix</dt><dd>${sentence(fix)}</dd></dl>
 </section>\n`
@@ -94,16 +96,23 @@ function codeBlock(lines: readonly string[]): Html {
   return markup`<pre><code>${lines.map((line, index) => [index > 0 && markup`<br>`, line])}</code></pre>`
 }
 
-function affected({ scope, names }: RiskStatus, id: string): HtmlValue {
+function affected({ scope, risk, names }: RiskStatus, id: string, { root }: Links): HtmlValue {
   if (names.length === 0) return undefined
-  const shown = names.slice(0, maxNames).map((name) => truncate(name, 120))
+  const isOfTopics = scope === 'topic'
+  const shown = (isOfTopics ? names.slice(0, maxNames) : names).map((name) =>
+    isOfTopics ? topicLink(name, root, truncate(name, 120)) : name,
+  )
   const heading = markup`<dt>${numberText(names.length)} ${scope}${names.length > 1 && 's'}</dt>`
-  if (names.length <= maxInlineNames) return markup`${heading}<dd>${fullList(shown)}</dd>`
-  const others = [
-    ...shown.slice(maxInlineNames),
-    ...(names.length > maxNames ? [`${numberText(names.length - maxNames)} more`] : []),
-  ]
-  return markup`${heading}<dd>${shown.slice(0, maxInlineNames).join(', ')}<details id="${id}-names"><summary>${numberText(names.length - maxInlineNames)} more</summary>${fullList(others)}</details></dd>`
+  if (names.length <= maxInlineNames) return markup`${heading}<dd>${listed(shown)}</dd>`
+  const unlisted = names.length - shown.length
+  const rest = unlisted > 0 ? [markup`<a href="${hrefTo(root, 'topics', { risk })}">${numberText(unlisted)} more</a>`] : []
+  const others = foldOut(`${id}-names`, `${numberText(names.length - maxInlineNames)} more`, listed([...shown.slice(maxInlineNames), ...rest]))
+  return markup`${heading}<dd>${joinHtml(shown.slice(0, maxInlineNames), ', ')}${others}</dd>`
+}
+
+/** `a, b and c`. */
+function listed(items: readonly HtmlValue[]): HtmlValue {
+  return items.length < 2 ? items : [joinHtml(items.slice(0, -1), ', '), ' and ', items.at(-1)]
 }
 
 function failureImpactSection({ losses, failureCaveats }: RiskReport): HtmlValue {
@@ -116,7 +125,7 @@ function failureImpactSection({ losses, failureCaveats }: RiskReport): HtmlValue
 }
 
 function failureImpactTable(impacts: readonly BrokerFailureImpact[]): Html {
-  const table = dataTable<BrokerFailureImpact>(
+  const table = (rows: readonly BrokerFailureImpact[]): Html => dataTable<BrokerFailureImpact>(
     'The cost of a broker failure',
     [
       { title: 'Broker', cell: ({ broker }) => `Broker ${broker}` },
@@ -127,8 +136,9 @@ function failureImpactTable(impacts: readonly BrokerFailureImpact[]): Html {
         isNumber: true,
       },
     ],
-    impacts.slice(0, maxFailureImpacts),
+    rows,
   )
-  const more = impacts.length - maxFailureImpacts
-  return markup`${table}${more > 0 && markup`<p class="quiet">Not shown: ${count(more, 'broker')} whose failure would cost no more.</p>`}`
+  const folded = impacts.slice(maxFailureImpacts)
+  const summary = `${count(folded.length, 'broker')} whose failure would cost no more`
+  return markup`${table(impacts.slice(0, maxFailureImpacts))}${folded.length > 0 && foldOut('more-failures', summary, table(folded))}`
 }

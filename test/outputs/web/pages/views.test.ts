@@ -24,7 +24,7 @@ const groups = ({ state }: TestStore, query: Record<string, string> = {}): strin
     links,
     new URLSearchParams(query),
   ).body.toString()
-const risks = ({ state }: TestStore): string => risksView({ state: () => state }).body.toString()
+const risks = ({ state }: TestStore): string => risksView({ state: () => state }, links).body.toString()
 const exporter = (store: TestStore, outputs: Outputs = {}): string =>
   exporterView(
     { state: () => store.state, status: () => statusIn(store), outputs: () => outputs },

@@ -1,0 +1,166 @@
+import { describe, expect, it } from 'vitest'
+import { summaryOf } from '../../../src/answers/topics/wording.ts'
+import { topicNamed } from '../../../src/engine/questions/topics/details.ts'
+import { toleratedFailures } from '../../../src/engine/questions/what-if/tolerance.ts'
+import { produceRate } from '../../../src/engine/tracking/ledger/produce-rate.ts'
+import { judgeTopic, type TopicVerdict } from '../../../src/engine/tracking/topic-verdicts.ts'
+import { configs, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { pageScenes } from '../../../testbed/scenes/page-scenes.ts'
+import { healthy, leaderless, quorumLost, rightAfterTheKill, totalOutage } from '../../../testbed/scenes/scenes.ts'
+import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { shop } from '../../../testbed/scenes/topic-scenes.ts'
+
+function verdictOn({ state }: TestStore, name: string): TopicVerdict {
+  const topic = topicNamed(state, name)
+  if (topic === undefined) throw new Error(`no topic ${name}`)
+  return judgeTopic(state, topic)
+}
+
+/** The level, the writes, the reads and the tolerated failures. */
+function answerOn(store: TestStore, name = 'orders'): string {
+  const { level, writes, reads, tolerance } = verdictOn(store, name)
+  return `${level} ${writes.answer} ${reads.answer} ${tolerance.failures ?? '?'}`
+}
+
+const allUp = liveness({ 1: up(), 2: up(), 3: up() })
+const full: PartitionSpec = { leader: 1, replicas: [1, 2, 3] }
+
+/** Three brokers that are up. `minIsr` lacks the topics whose config is not known. */
+function clusterWith(
+  topics: Record<string, readonly PartitionSpec[]>,
+  minIsr: Record<string, number>,
+  store = new TestStore(),
+): TestStore {
+  const metadata = topology({ topics })
+  store.receives('topology', metadata).receives('liveness', allUp).receives('configs', configs(minIsr))
+  store.receives('reassignments', { access: 'granted', partitions: [] })
+  return store.state.sources.has('offsets') ? store.receives('offsets', offsets(metadata, store.now.mono)) : store
+}
+
+describe('a topic', () => {
+  it.each([
+    ['with three replicas and min ISR 2', healthy, 'pay.ments', 'ok yes yes 1'],
+    ['with one partition that has a single replica', healthy, 'orders', 'ok yes yes 0'],
+    ['whose dead follower is still in the ISR', rightAfterTheKill, 'pay.ments', 'critical no yes -1'],
+    ['with one leaderless partition', leaderless, 'orders', 'critical partly partly -1'],
+    ['beside a leaderless one', leaderless, 'pay.ments', 'warning yes yes 0'],
+    ['in a cluster that cannot fail over', quorumLost, 'pay.ments', 'warning yes yes 0'],
+    ['while every broker is down', totalOutage, 'pay.ments', 'critical no no -1'],
+  ])('%s', (_, scene, name, expected) => {
+    expect(answerOn(scene(), name)).toBe(expected)
+  })
+
+  it.each<[string, PartitionSpec, number, string]>([
+    ['min ISR 1', full, 1, 'ok yes yes 2'],
+    ['min ISR 3', full, 3, 'ok yes yes 0'],
+    ['a replica out of sync, and one to spare', { ...full, isr: [1, 2] }, 1, 'warning yes yes 1'],
+    ['too few in-sync replicas', { ...full, isr: [1] }, 2, 'critical no yes -1'],
+  ])('with %s', (_, partition, minIsr, expected) => {
+    const store = clusterWith({ orders: [partition], other: [full] }, { orders: minIsr, other: 2 })
+    expect([answerOn(store), answerOn(store, 'other')]).toEqual([expected, 'ok yes yes 1'])
+  })
+
+  it('without a replica on the failed broker is not affected', () => {
+    const { cluster } = shop()
+    expect(answerOn(cluster.kill(4).run(20).store, 'audit-log')).toBe('ok yes yes 1')
+    expect(answerOn(cluster.store)).toBe('warning yes yes 0')
+  })
+
+  it('whose groups cannot commit says so, although its partitions work', () => {
+    const { cluster } = shop()
+    const verdict = verdictOn(cluster.kill(2).run(20).kill(3).run(40).store, 'orders')
+    expect(verdict.stalledGroups).toBe(2)
+    expect(summaryOf(verdict)).toContain('2 of its consumer groups cannot commit')
+  })
+
+  it.each(Object.entries(pageScenes))('is never better than the cluster allows, nor all worse, in %s', (_, play) => {
+    const cluster = new SimulatedCluster({ brokers: 5 })
+    play(cluster.run(20))
+    const { state } = cluster.store
+    const failures = (state.judgement.partitions?.layout.topics ?? []).map(
+      (topic) => judgeTopic(state, topic).tolerance.failures ?? Infinity,
+    )
+    expect(Math.min(...failures)).toBe(Math.max(-1, toleratedFailures(state) ?? Infinity))
+  })
+})
+
+describe('the answer is not known', () => {
+  it.each([
+    ['topology', 'unknown unknown unknown ?', 'stale'],
+    ['liveness', 'unknown unknown unknown ?', 'stale'],
+    ['offsets', 'unknown unknown yes ?', 'offsets'],
+  ] as const)('while the source %s is stale, and only so long', (source, expected, cause) => {
+    const store = clusterWith({ orders: [full] }, { orders: 2 })
+    store.receives(source, undefined)
+    if (source === 'liveness') store.pass(600_000).receives('topology', topology({ topics: { orders: [full] } }))
+    expect([answerOn(store), verdictOn(store, 'orders').unknownCause]).toEqual([expected, cause])
+    expect(answerOn(clusterWith({ orders: [full] }, { orders: 2 }, store))).toMatch(/ yes yes /)
+  })
+
+  it('for an outage that only stale metadata shows', () => {
+    expect(answerOn(leaderless().receives('topology', undefined))).toBe('unknown unknown unknown ?')
+  })
+
+  it('for writes without min ISR, but only if a replica is out of sync', () => {
+    const store = clusterWith({ orders: [{ ...full, isr: [1, 2] }], full: [full], other: [full] }, { other: 2 })
+    expect(['orders', 'full', 'other'].map((name) => answerOn(store, name))).toEqual([
+      'unknown unknown yes ?',
+      'ok yes yes ?',
+      'ok yes yes 1',
+    ])
+    expect(verdictOn(store, 'full').tolerance).toMatchObject({ gap: 'min_isr', failuresForReads: 2 })
+  })
+
+  it('for a leader that lacks the listener of the exporter', () => {
+    const store = clusterWith({ orders: [{ ...full, leader: -2 }] }, { orders: 2 })
+    expect(answerOn(store)).toBe('unknown unknown unknown ?')
+  })
+
+  it('for the partitions of a broker whose disk hangs, even those that get no writes', () => {
+    const { cluster } = shop()
+    const verdict = verdictOn(cluster.hangDisk(3).run(50).store, 'audit-log')
+    expect([verdict.writes.answer, verdict.unknownCause, verdict.troubledBrokers]).toEqual(['unknown', 'follower', expect.arrayContaining([3])])
+  })
+
+  it("for the canary's topic, whose health is not judged", () => {
+    const store = clusterWith({ canary: [{ leader: -1, replicas: [1], isr: [] }], orders: [full] }, { orders: 2 })
+    store.store.reconfigure({ bootstrapServers: [], brokerRetentionMs: 3_600_000, canaryTopic: 'canary' })
+    store.receives('topology', topology({ topics: { canary: [{ leader: -1, replicas: [1], isr: [] }], orders: [full] } }))
+    expect([answerOn(store, 'canary'), verdictOn(store, 'canary').unknownCause]).toEqual(['unknown unknown unknown ?', 'canary'])
+  })
+})
+
+it('answers without offsets if the set-up never reads them', () => {
+  const store = new TestStore({ sources: ['liveness', 'topology', 'reassignments', 'configs'] })
+  expect(answerOn(clusterWith({ orders: [full] }, { orders: 2 }, store))).toBe('ok yes yes 1')
+})
+
+describe('the produce rate', () => {
+  const metadata = topology({ topics: { orders: [full, full] } })
+  /** Polls every 5 s, with these high watermarks for both partitions. */
+  function polled(...ends: readonly number[]): TestStore {
+    const store = new TestStore()
+    for (const end of ends) {
+      store.pass(5_000).receives('topology', metadata).receives('liveness', allUp)
+      const { layout } = store.state.judgement.partitions ?? metadata.partitions
+      const fact = { ...offsets(metadata, store.now.mono), layout, latest: Float64Array.of(end, end), commits: undefined }
+      store.receives('offsets', fact)
+    }
+    return store
+  }
+
+  it.each([
+    ['of a busy topic', [0, 50, 100, 150, 200], 20],
+    ['of an idle topic', [7, 7, 7, 7, 7], 0],
+    ['is not known in the first seconds', [0, 50], undefined],
+    ['is not known right after a truncation', [0, 50, 100, 150, 10, 60], undefined],
+    ['leaves out the time before a truncation', [0, 500, 1_000, 10, 15, 20, 25], 2],
+  ])('%s', (_, ends, rate) => {
+    expect(produceRate(polled(...ends).state, 'orders')).toBe(rate)
+  })
+
+  it('is not known without current offsets', () => {
+    expect(produceRate(polled(0, 50, 100, 150, 200).receives('offsets', undefined).state, 'orders')).toBeUndefined()
+  })
+})
