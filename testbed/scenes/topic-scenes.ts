@@ -61,7 +61,10 @@ export const largeTopic = 'clickstream'
 export function manyTopics(partitions: number): HugeCluster {
   const large = partitions < 6_000 ? partitions / 10 : 5_000
   const brokers = partitions < 60_000 ? 12 : 60
-  const small = Array.from({ length: (partitions - large) / 10 }, (_, index) => [`events.of.tenant-${index}`, 10] as const)
+  const small = Array.from(
+    { length: (partitions - large) / 10 },
+    (_, index) => [`events.of.tenant-${index}`, 10] as const,
+  )
   const cluster = new SimulatedCluster({ brokers, topics: { [largeTopic]: large, ...Object.fromEntries(small) } })
   const specs = Array.from({ length: partitions / 10 }, (_, index) => {
     const coordinator = (index % brokers) + 1

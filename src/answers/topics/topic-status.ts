@@ -158,7 +158,9 @@ function risksOfTopic(state: State, table: PartitionTable, topic: Topic): Pick<T
   const isOwnForecast = ({ subject: { topic: name, broker } }: ForecastStatus): boolean =>
     name === undefined ? broker === undefined || brokers.has(broker) : name === topic.name
   return {
-    risks: risks?.filter(isOwnRisk).map(({ scope, risk, severity, title, effect }) => ({ scope, risk, severity, title, effect })),
+    risks: risks
+      ?.filter(isOwnRisk)
+      .map(({ scope, risk, severity, title, effect }) => ({ scope, risk, severity, title, effect })),
     forecasts: forecasts.filter(isOwnForecast),
   }
 }

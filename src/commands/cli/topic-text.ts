@@ -37,10 +37,10 @@ export function topicText(topic: TopicJson | UnknownTopic, pageUrl: string): str
       ...more(partitionCount - shown.length),
     ]),
     ...section('Consumer groups', [...topic.groupGaps, ...groups.map(groupLine), ...more(groupCount - groups.length)]),
-    ...section(
-      'Risks',
-      [...topic.forecasts.map(({ text }) => text), ...(risks?.map(({ severity, scope, title }) => `${severity} (${scope}): ${title}`) ?? ['Not known.'])],
-    ),
+    ...section('Risks', [
+      ...topic.forecasts.map(({ text }) => text),
+      ...(risks?.map(({ severity, scope, title }) => `${severity} (${scope}): ${title}`) ?? ['Not known.']),
+    ]),
     ...section('Incidents', [
       ...incidents.map(
         (each) => `${each.from.slice(0, 19).replace('T', ' ')} UTC: ${each.title}. ${topicImpactText(each)}`,

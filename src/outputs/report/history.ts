@@ -43,7 +43,11 @@ const totalTexts = new Map<Category, (number: number) => string>([
 const worstFirst = [...totalTexts.keys()]
 
 /** One row for each incident, in the given order. Belongs inside an element of the class `ir`. */
-export function incidentList(incidents: readonly Incident[], now: number, { hrefOf, noteOf, zone = utc }: ListOptions): Html {
+export function incidentList(
+  incidents: readonly Incident[],
+  now: number,
+  { hrefOf, noteOf, zone = utc }: ListOptions,
+): Html {
   const rows = incidents.map((incident) => {
     const what = markup`<a href="${hrefOf(incident)}">${incident.title}</a><div class="ir-quiet">${sentence(noteOf?.(incident) ?? outcomeOf(incident))}</div>`
     const cost = markup`<span class="ir-quiet">impact</span> <b>${impactText(incident)}</b> <div class="ir-quiet">incident ${lengthText(incident, incident, now)}</div>${incident.isLowerBound && markup` <div class="ir-quiet">(lower bounds)</div>`}`

@@ -309,7 +309,7 @@ describe('a broker that is being decommissioned', () => {
 
 it('the page shows the same steps', () => {
   const state = { ...clusterOf(reference).state, clientFiles: sharedFile('admin.properties') }
-  const html = risksView({ state: () => state }).body.toString()
+  const html = risksView({ state: () => state }, { root: './', hasRunbook: true }).body.toString()
   const shown = html
     .replace(/<\/?span[^>]*>/g, '')
     // The page gives each statement of a command its own line.

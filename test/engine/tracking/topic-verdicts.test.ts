@@ -120,14 +120,20 @@ describe('the answer is not known', () => {
   it('for the partitions of a broker whose disk hangs, even those that get no writes', () => {
     const { cluster } = shop()
     const verdict = verdictOn(cluster.hangDisk(3).run(50).store, 'audit-log')
-    expect([verdict.writes.answer, verdict.unknownCause, verdict.troubledBrokers]).toEqual(['unknown', 'follower', expect.arrayContaining([3])])
+    expect([verdict.writes.answer, verdict.unknownCause, verdict.troubledBrokers]).toEqual([
+      'unknown',
+      'follower',
+      expect.arrayContaining([3]),
+    ])
   })
 
   it("for the canary's topic, whose health is not judged", () => {
     const store = clusterWith({ canary: [{ leader: -1, replicas: [1], isr: [] }], orders: [full] }, { orders: 2 })
     store.store.reconfigure({ bootstrapServers: [], brokerRetentionMs: 3_600_000, canaryTopic: 'canary' })
-    store.receives('topology', topology({ topics: { canary: [{ leader: -1, replicas: [1], isr: [] }], orders: [full] } }))
-    expect([answerOn(store, 'canary'), verdictOn(store, 'canary').unknownCause]).toEqual(['unknown unknown unknown ?', 'canary'])
+    expect([answerOn(store, 'canary'), verdictOn(store, 'canary').unknownCause]).toEqual([
+      'unknown unknown unknown ?',
+      'canary',
+    ])
   })
 })
 
@@ -144,7 +150,12 @@ describe('the produce rate', () => {
     for (const end of ends) {
       store.pass(5_000).receives('topology', metadata).receives('liveness', allUp)
       const { layout } = store.state.judgement.partitions ?? metadata.partitions
-      const fact = { ...offsets(metadata, store.now.mono), layout, latest: Float64Array.of(end, end), commits: undefined }
+      const fact = {
+        ...offsets(metadata, store.now.mono),
+        layout,
+        latest: Float64Array.of(end, end),
+        commits: undefined,
+      }
       store.receives('offsets', fact)
     }
     return store

@@ -1,6 +1,4 @@
 /** Checks the look and the accessibility of the pages in Chromium, served by the exporter's real web server. */
-import axe from 'axe-core'
-import type { Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
 import { screens } from '../../../testbed/pictures/scenes.ts'
 import { fleetOf, member, mixedFleet, playedMember, throwing } from '../../../testbed/scenes/fleet-scenes.ts'
@@ -9,44 +7,12 @@ import { depsOf, hugeOutage, pageScenes, played } from '../../../testbed/scenes/
 import { scenes } from '../../../testbed/scenes/scenes.ts'
 import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
 import { useSite } from './site.ts'
-import { layoutProblems } from './visual-checks.ts'
+import { bottomOf, visualProblems } from './visual-problems.ts'
 
 const site = useSite({ reusesTab: true })
 
 /** The script would patch the page in the middle of a check. */
 const stillQuery = '?refresh=off'
-
-/** Checks the layout on a phone and a laptop, with axe-core in light mode on one and in dark mode on the other. */
-async function visualProblems(page: Page, { withAxe = true } = {}): Promise<readonly string[]> {
-  const found: string[] = []
-  // On a slow machine, the page would otherwise fade as out of date.
-  await page.evaluate("document.body.className = ''")
-  if (withAxe) await page.evaluate(axe.source)
-  for (const [screen, colorScheme] of [
-    ['phone', 'dark'],
-    ['laptop', 'light'],
-  ] as const) {
-    await page.setViewportSize(screens[screen])
-    await page.emulateMedia({ colorScheme })
-    const problems = [...(await page.evaluate(layoutProblems))]
-    if (withAxe) problems.push(...(await page.evaluate(seriousViolations)))
-    found.push(...problems.map((text) => `${screen}, ${colorScheme}: ${text}`))
-  }
-  return found
-}
-
-/** Runs in the browser. */
-async function seriousViolations(): Promise<readonly string[]> {
-  const { violations } = await (window as unknown as { axe: typeof axe }).axe.run({ resultTypes: ['violations'] })
-  return violations
-    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-    .flatMap(({ id, nodes }) => nodes.slice(0, 3).map(({ html }) => `${id}: ${html.slice(0, 120)}`))
-}
-
-async function bottomOf(page: Page, selector: string): Promise<number> {
-  const box = await page.locator(selector).boundingBox()
-  return box === null ? Infinity : box.y + box.height
-}
 
 /** axe-core is slow, so it skips the scenes that only repeat the elements and colours of others. */
 const axeScenes = {

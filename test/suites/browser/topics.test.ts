@@ -28,7 +28,9 @@ describe.each([
   ['in an outage', outage, ['no', 'partly', '0']],
 ])('%s', (_, deps, answer) => {
   it("a topic's page has the answer on the first screen of a phone, and no visual problems", async () => {
-    const { page, repeatedErrors } = await site.open(deps, 'topics?topic=clicks&refresh=off', { viewport: screens.phone })
+    const { page, repeatedErrors } = await site.open(deps, 'topics?topic=clicks&refresh=off', {
+      viewport: screens.phone,
+    })
     expect(await page.locator('#answer dd').allInnerTexts()).toEqual(answer)
     expect(await bottomOf(page, '#answer dl')).toBeLessThan(screens.phone.height)
     expect(await visualProblems(page)).toEqual([])
@@ -102,7 +104,10 @@ describe('the search', () => {
   })
 
   it("leads from a fleet's page to a topic of one cluster, whose search stays in that cluster", async () => {
-    const { page, repeatedErrors } = await site.open(fleetOf([member('eu', calm), member('us', outage)]), '?refresh=off')
+    const { page, repeatedErrors } = await site.open(
+      fleetOf([member('eu', calm), member('us', outage)]),
+      '?refresh=off',
+    )
     await page.getByRole('searchbox').fill('orders')
     await follow(page, () => page.keyboard.press('Enter'))
     await page.goto(`${page.url()}&refresh=off`)

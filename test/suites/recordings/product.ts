@@ -83,7 +83,7 @@ function routesOf(cluster: WatchedCluster): Routes {
     alerts: () => cluster.directAlerts()?.openAlerts.map(({ name, labels, startsAt }) => ({ name, labels, startsAt })),
     pages: () => ({
       overview: overviewView(deps, view.status(), links, query).body.toString(),
-      risks: risksView(deps).body.toString(),
+      risks: risksView(deps, { root: './', hasRunbook: true }).body.toString(),
       groups: groupsView(deps, links, query).body.toString(),
     }),
   }

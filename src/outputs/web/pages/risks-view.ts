@@ -105,8 +105,13 @@ function affected({ scope, risk, names }: RiskStatus, id: string, { root }: Link
   const heading = markup`<dt>${numberText(names.length)} ${scope}${names.length > 1 && 's'}</dt>`
   if (names.length <= maxInlineNames) return markup`${heading}<dd>${listed(shown)}</dd>`
   const unlisted = names.length - shown.length
-  const rest = unlisted > 0 ? [markup`<a href="${hrefTo(root, 'topics', { risk })}">${numberText(unlisted)} more</a>`] : []
-  const others = foldOut(`${id}-names`, `${numberText(names.length - maxInlineNames)} more`, listed([...shown.slice(maxInlineNames), ...rest]))
+  const rest =
+    unlisted > 0 ? [markup`<a href="${hrefTo(root, 'topics', { risk })}">${numberText(unlisted)} more</a>`] : []
+  const others = foldOut(
+    `${id}-names`,
+    `${numberText(names.length - maxInlineNames)} more`,
+    listed([...shown.slice(maxInlineNames), ...rest]),
+  )
   return markup`${heading}<dd>${joinHtml(shown.slice(0, maxInlineNames), ', ')}${others}</dd>`
 }
 
@@ -125,19 +130,20 @@ function failureImpactSection({ losses, failureCaveats }: RiskReport): HtmlValue
 }
 
 function failureImpactTable(impacts: readonly BrokerFailureImpact[]): Html {
-  const table = (rows: readonly BrokerFailureImpact[]): Html => dataTable<BrokerFailureImpact>(
-    'The cost of a broker failure',
-    [
-      { title: 'Broker', cell: ({ broker }) => `Broker ${broker}` },
-      { title: 'Partitions going offline', cell: ({ leaderless }) => numberText(leaderless), isNumber: true },
-      {
-        title: 'Partitions losing acks=all writes',
-        cell: ({ unwritable }) => (unwritable === undefined ? unknownCell : numberText(unwritable)),
-        isNumber: true,
-      },
-    ],
-    rows,
-  )
+  const table = (rows: readonly BrokerFailureImpact[]): Html =>
+    dataTable<BrokerFailureImpact>(
+      'The cost of a broker failure',
+      [
+        { title: 'Broker', cell: ({ broker }) => `Broker ${broker}` },
+        { title: 'Partitions going offline', cell: ({ leaderless }) => numberText(leaderless), isNumber: true },
+        {
+          title: 'Partitions losing acks=all writes',
+          cell: ({ unwritable }) => (unwritable === undefined ? unknownCell : numberText(unwritable)),
+          isNumber: true,
+        },
+      ],
+      rows,
+    )
   const folded = impacts.slice(maxFailureImpacts)
   const summary = `${count(folded.length, 'broker')} whose failure would cost no more`
   return markup`${table(impacts.slice(0, maxFailureImpacts))}${folded.length > 0 && foldOut('more-failures', summary, table(folded))}`

@@ -55,22 +55,35 @@ describe('/api/v1/topic', () => {
     expect(topic).toMatchObject({ level: 'ok', writes: 'yes', reads: 'yes', toleratedFailures: 1, affected: [] })
     expect(topic).toMatchObject({ partitionCount: 6, replicationFactor: 3, minIsr: 2, toleratedFailuresForReads: 2 })
     expect(topic.partitions[0]).toMatchObject({ partition: 0, state: 'ok', leader: 2, isr: [2, 3, 4] })
-    expect(topic.groups?.map(({ id, lag }) => [id, lag.records])).toEqual([['billing', 45], ['order-mailer', 45]])
+    expect(topic.groups?.map(({ id, lag }) => [id, lag.records])).toEqual([
+      ['billing', 45],
+      ['order-mailer', 45],
+    ])
   })
 
   it('lists the affected partitions first, and the incident', async () => {
     const topic = await json(outage, '/api/v1/topic?topic=orders')
     expect(topic).toMatchObject({ level: 'critical', writes: 'partly', reads: 'yes', toleratedFailures: -1 })
     expect(topic.partitions.map(({ partition }) => partition)).toEqual([0, 1, 4, 5, 2, 3])
-    expect(topic.affected.map(({ state, partitions }) => `${state} ${partitions}`)).toEqual(['under_min_isr 0-1, 4-5', 'under_replicated 2-3'])
+    expect(topic.affected.map(({ state, partitions }) => `${state} ${partitions}`)).toEqual([
+      'under_min_isr 0-1, 4-5',
+      'under_replicated 2-3',
+    ])
     expect(topic.incidents).toMatchObject([{ isCertain: true }])
   })
 
   it('has the size of the topic and of each partition', async () => {
     const store = healthy()
     const { layout } = store.state.judgement.partitions ?? expect.unreachable()
-    const sizes = { layout, topicBytes: Float64Array.of(1, 4_096, 2), partitionBytes: Float64Array.of(1, 10, 20, 30, 1, 1) }
-    const topic = await json(depsOf(store.receives('disks', { brokers: new Map(), sizes })), '/api/v1/topic?topic=orders')
+    const sizes = {
+      layout,
+      topicBytes: Float64Array.of(1, 4_096, 2),
+      partitionBytes: Float64Array.of(1, 10, 20, 30, 1, 1),
+    }
+    const topic = await json(
+      depsOf(store.receives('disks', { brokers: new Map(), sizes })),
+      '/api/v1/topic?topic=orders',
+    )
     expect([topic.sizeBytes, topic.partitions.map(({ sizeBytes }) => sizeBytes)]).toEqual([4_096, [10, 20, 30]])
   })
 
@@ -87,13 +100,21 @@ describe('/api/v1/topic', () => {
 
   it('responds to an unknown name with the nearest ones, and to none with an error', async () => {
     const response = await get(calm, '/api/v1/topic?topic=Order')
-    expect([response.status, await response.json()]).toMatchObject([404, { level: 'unknown', nearest: ['orders', 'orders.retry'] }])
+    expect([response.status, await response.json()]).toMatchObject([
+      404,
+      { level: 'unknown', nearest: ['orders', 'orders.retry'] },
+    ])
     expect((await get(calm, '/api/v1/topic?topic=')).status).toBe(400)
   })
 
-  it.each([beforeAnything, totalOutage])('does not deny that a topic exists without current metadata', async (scene) => {
-    expect((await json(depsOf(scene()), '/api/v1/topic?topic=new')).summary).toMatch(/^This topic is not known\. The exporter has no/)
-  })
+  it.each([beforeAnything, totalOutage])(
+    'does not deny that a topic exists without current metadata',
+    async (scene) => {
+      expect((await json(depsOf(scene()), '/api/v1/topic?topic=new')).summary).toMatch(
+        /^This topic is not known\. The exporter has no/,
+      )
+    },
+  )
 })
 
 it.each([
@@ -118,7 +139,10 @@ describe('the list of topics', () => {
 
   it('can be limited to a part of the name, to a broker and to a risk', async () => {
     expect(await names(calm, '?q=ORD')).toEqual(['orders', 'orders.retry'])
-    expect([await names(calm, '?broker=3&q=audit'), await names(calm, '?broker=4&q=audit')]).toEqual([['audit-log'], []])
+    expect([await names(calm, '?broker=3&q=audit'), await names(calm, '?broker=4&q=audit')]).toEqual([
+      ['audit-log'],
+      [],
+    ])
     expect(await names(calm, '?broker=')).toEqual([])
     const deps = depsOf(healthy())
     const risk = (await json(deps, '/api/v1/topic?topic=orders')).risks?.find(({ scope }) => scope === 'topic')?.risk
@@ -131,7 +155,11 @@ describe('the list of topics', () => {
     expect(await names({ ...outage, ...filter })).toContain('orders')
     expect(linked(await html({ ...calm, ...filter }, '/search?q=order'), 'topic')).toEqual([])
     const topic = await json({ ...calm, ...filter }, '/api/v1/topic?topic=orders')
-    expect([topic.level, topic.groups, topic.groupGaps]).toEqual(['ok', undefined, [expect.stringContaining('--topic.filter')]])
+    expect([topic.level, topic.groups, topic.groupGaps]).toEqual([
+      'ok',
+      undefined,
+      [expect.stringContaining('--topic.filter')],
+    ])
   })
 })
 
@@ -191,7 +219,8 @@ describe('the search', () => {
 })
 
 describe("a group's table", () => {
-  const leaders = (page: string) => [...page.matchAll(/data-label="Leader">(.*?)<\/td>/g)].map(([, cell = '']) => cell.replaceAll(/<.*?>/g, ''))
+  const leaders = (page: string) =>
+    [...page.matchAll(/data-label="Leader">(.*?)<\/td>/g)].map(([, cell = '']) => cell.replaceAll(/<.*?>/g, ''))
 
   it('has the leader of each partition, or none', async () => {
     const { cluster, deps } = withReaders({ a: 1, orders: 2 }, { billing: 'orders' })
@@ -204,13 +233,23 @@ describe("a group's table", () => {
 describe('the incidents of a topic', () => {
   const base = pastOutage()
   const impact = { isInternal: false, unwritableMs: 7_000, unreadableMs: 0, partitions: 1 }
-  const of = (id: string, topic: string, moreTopics = 0) => ({ ...base, id, topics: [{ ...impact, topic }], moreTopics })
+  const of = (id: string, topic: string, moreTopics = 0) => ({
+    ...base,
+    id,
+    topics: [{ ...impact, topic }],
+    moreTopics,
+  })
   const deps = { ...calm, incidents: () => [of('own', 'orders'), of('other', 'clicks'), of('cut-off', 'clicks', 5)] }
 
   it('are those that name it, and those whose list of topics is cut off', async () => {
     const { incidents } = await json(deps, '/api/v1/topic?topic=orders')
-    expect(incidents).toMatchObject([{ id: 'own', isCertain: true, unwritableSeconds: 7 }, { id: 'cut-off', isCertain: false }])
-    expect(await json(deps, '/api/v1/incidents?topic=orders')).toMatchObject({ incidents: [{ id: 'own' }, { id: 'cut-off' }] })
+    expect(incidents).toMatchObject([
+      { id: 'own', isCertain: true, unwritableSeconds: 7 },
+      { id: 'cut-off', isCertain: false },
+    ])
+    expect(await json(deps, '/api/v1/incidents?topic=orders')).toMatchObject({
+      incidents: [{ id: 'own' }, { id: 'cut-off' }],
+    })
     const page = await html(deps, '/incidents?topic=orders')
     expect(page).toMatch(/incidents\/own.*no writes for.*incidents\/cut-off.*is not known/s)
     expect(page).not.toContain('incidents/other')
@@ -271,8 +310,18 @@ it.each(['/topics', '/topics?topic=orders', '/search?q=o', '/api/v1/topics', '/a
 describe('status --topic', () => {
   it.each([
     ['orders', calm, 0, 'OK: Topic orders: Can be written and read. Tolerates 1 broker failure.'],
-    ['audit-log', outage, 1, 'WARNING: Topic audit-log: Can be written and read. Its only partition is under-replicated.'],
-    ['orders', outage, 2, 'CRITICAL: Topic orders: Some writes with acks=all fail. Can be read. 4 of 6 partitions are under min ISR'],
+    [
+      'audit-log',
+      outage,
+      1,
+      'WARNING: Topic audit-log: Can be written and read. Its only partition is under-replicated.',
+    ],
+    [
+      'orders',
+      outage,
+      2,
+      'CRITICAL: Topic orders: Some writes with acks=all fail. Can be read. 4 of 6 partitions are under min ISR',
+    ],
     ['ordrs', calm, 3, 'UNKNOWN: Topic ordrs: Kafka lists no such topic to the exporter. Did you mean orders?'],
   ])('%s has the level of the topic', async (name, deps, code, line) => {
     const result = await status(await urlOf(deps), `--topic=${name}`)
@@ -282,7 +331,9 @@ describe('status --topic', () => {
   it('prints leaders, ISRs and groups, and where the rest is', async () => {
     const url = await urlOf(calm)
     const { text } = await status(url, '--topic=clicks')
-    expect(text).toMatch(/\n {2}0: healthy; leader 2, replicas 2,3,4, ISR 2,3,4\n.*and 40 more\n.*search-indexer: keeping up; lag 570 records/s)
+    expect(text).toMatch(
+      /\n {2}0: healthy; leader 2, replicas 2,3,4, ISR 2,3,4\n.*and 40 more\n.*search-indexer: keeping up; lag 570 records/s,
+    )
     expect(text).toContain(`Page: ${url}/topics?topic=clicks\n`)
   })
 
@@ -298,14 +349,22 @@ describe('status --topic', () => {
 
   it('needs --cluster for a fleet', async () => {
     const url = await serve(fleetRoutes(fleetOf([member('eu', calm), member('us', outage)])))
-    expect(await status(url, '--topic=orders')).toMatchObject({ code: 3, text: expect.stringContaining('--cluster=NAME') as string })
+    expect(await status(url, '--topic=orders')).toMatchObject({
+      code: 3,
+      text: expect.stringContaining('--cluster=NAME') as string,
+    })
     const { code, text } = await status(url, '--topic=orders', '--cluster=us')
     expect([code, text]).toEqual([2, expect.stringContaining(`${url}/clusters/us/topics?topic=orders`)])
   })
 
   it('says so if the exporter is too old, or the flags are wrong', async () => {
     const old = await serve((_, response) => response.writeHead(404).end('not found\n'))
-    const cases = [[old, '--topic=a'], [old, '--topic='], [old, '--topic=a', '--topic=b'], [old, `${old}/b`, '--topic=a']]
+    const cases = [
+      [old, '--topic=a'],
+      [old, '--topic='],
+      [old, '--topic=a', '--topic=b'],
+      [old, `${old}/b`, '--topic=a'],
+    ]
     expect(await Promise.all(cases.map((argv) => status(...argv)))).toEqual(
       [/of this version/, /name of one topic/, /name of one topic/, /URL of one exporter/].map((pattern) => ({
         code: 3,
