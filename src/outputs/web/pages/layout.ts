@@ -48,7 +48,7 @@ export interface Links {
   readonly root: string
   readonly hasRunbook: boolean
   /** Absent on a page about several clusters. */
-  readonly names?: KnownNames
+  readonly names?: KnownNames | undefined
 }
 
 export interface Frame extends Links {

@@ -5,6 +5,7 @@ import { nextSlice } from '../../../../collect/net/event-loop.ts'
 import { dayMs } from '../../../report/time.ts'
 import { clusterSummary, failedSummary } from '../../../../answers/status/cluster-summary.ts'
 import { fleetStatusOf, type ClusterSummary, type FleetStatus } from '../../../../answers/status/fleet.ts'
+import { knownNames } from '../../../../answers/topics/search.ts'
 import type { FleetCluster, FleetDeps } from '../../fleet-contract.ts'
 import { searchTextOf, type Frame, type PageContent } from '../layout.ts'
 import { shownLevel } from '../overview/verdict.ts'
@@ -78,6 +79,7 @@ function rowDetails(cluster: FleetCluster): RowDetails {
     why: status.nextSteps[0]?.why,
     runbook: (status.nextSteps[0] ?? status.findings.find(({ severity }) => severity !== 'note'))?.runbook,
     now,
+    names: knownNames(cluster.state()),
     recent: incidents.find(({ until }) => until !== undefined),
     ongoing: incidents.find(({ until }) => until === undefined),
     lastDay: lastDay(cluster.lanes(dayMs), now, incidents),

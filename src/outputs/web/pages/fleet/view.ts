@@ -8,6 +8,8 @@ import { categoryNameOf } from '../../../report/summary.ts'
 import { legendOf, stateNames, stripSvg } from '../../../report/timeline.ts'
 import { statesByRank } from '../../../report/timeline-rows.ts'
 import type { ClusterSummary, FleetStatus } from '../../../../answers/status/fleet.ts'
+import type { KnownNames } from '../../../../answers/topics/search.ts'
+import { prose } from '../prose.ts'
 import { incidentHref } from '../incidents.ts'
 import { badge, highRiskBadge, runbookLink, type Level, type Links, type PageContent } from '../layout.ts'
 import { brokerCount, quorumCount, toleratedCount, type Count } from '../overview/counts.ts'
@@ -27,6 +29,7 @@ export interface RowDetails {
   readonly recent?: Incident | undefined
   /** Unix ms at which the cluster was read. */
   readonly now: number
+  readonly names: KnownNames
   readonly lastDay: LastDay
 }
 
@@ -54,7 +57,7 @@ function row(cluster: ClusterSummary, details: RowDetails, links: Links): Html {
   const since = incident && markup` <span class="since">${incident}</span>`
   return markup`<tr id="cluster-${name}" class="${level}">
 <td class="level">${badge(level)}</td><th scope="row"><a id="link-${name}" href="${root}">${name}</a></th>
-<td class="what">${highRisk !== undefined && markup`${highRiskBadge({ root })} `}${sentence(summary)}${firstStep(cluster, why)}${runbookLink(runbook, links)}${since}</td>
+<td class="what">${highRisk !== undefined && markup`${highRiskBadge({ root })} `}${prose(summary, { ...links, root, names: details?.names })}${firstStep(cluster, why)}${runbookLink(runbook, links)}${since}</td>
 ${figure('brokers', brokers && brokerCount(brokers, toleratedFailures))}${figure('quorum', quorumCount(quorum))}${figure('failures tolerated', toleratedCount(toleratedFailures))}
 <td class="day tl">${stripSvg(day.columns, dayText(day))}</td></tr>`
 }

@@ -102,7 +102,11 @@ function groupList(
   const page = pageOf(groups, groupsPerPage, query.get('page'))
   const columns: readonly Column<GroupVerdict>[] = [
     { title: 'Group', cell: ({ id }) => groupLink(id, links.root) },
-    { title: 'State', cell: (group) => [stateCell(group, links), alertLines(alerts.get(group.id), links)], isWide: true },
+    {
+      title: 'State',
+      cell: (group) => [stateCell(group, links), alertLines(alerts.get(group.id), links)],
+      isWide: true,
+    },
     ...lagColumns,
     {
       title: 'Limit',

@@ -1,5 +1,5 @@
 /** The overview's one list of consumer groups. A group's row has its alert, its stall, its lag and its diagnosis. */
-import { markup, type Html } from '../../../../model/text/html.ts'
+import { joinHtml, markup, type Html } from '../../../../model/text/html.ts'
 import { durationText } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { diagnosisLabels } from '../../../../answers/status/group-diagnosis.ts'
@@ -7,7 +7,8 @@ import { ageText, groupAlertsTitle, stalledRunbook } from '../../../../answers/s
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { alertLabel } from '../groups/alerts.ts'
 import { runbookLink, type Links } from '../layout.ts'
-import { groupLink } from '../links.ts'
+import { groupLink, topicLink } from '../links.ts'
+import { prose } from '../prose.ts'
 import { card, foldOut } from './parts.ts'
 
 /**
@@ -54,12 +55,15 @@ function row(id: string, status: Status, links: Links): Html {
   )
   const facts = [
     ...[...labels].map((label, index) =>
-      stall !== undefined && index === 0 ? `${label} for ${ageText(stall.since, status.time)}` : label,
+      stall !== undefined && index === 0 ? sentence(`${label} for ${ageText(stall.since, status.time)}`) : label,
     ),
-    ...lags.map(
-      ({ seconds, topic, text }) => `lag of ${durationText(seconds)} in ${topic}${labels.has(text) ? '' : `, ${text}`}`,
-    ),
+    ...lags.map(({ seconds, topic, text }) => [
+      sentence(`lag of ${durationText(seconds)} in `),
+      topic.endsWith('...') ? topic : topicLink(topic, links.root),
+      !labels.has(text) && `, ${text}`,
+    ]),
   ]
-  const diagnosis = problem && markup`<div class="quiet">${sentence(`${problem.text} ${problem.advice}`.trim())}</div>`
-  return markup`<li><strong>${groupLink(id, links.root)}</strong> ${sentence(facts.join(' · '))}${alert && [' · ', alertLabel(alert, links)]}${diagnosis}</li>\n`
+  const diagnosis =
+    problem && markup`<div class="quiet">${prose(`${problem.text} ${problem.advice}`.trim(), links)}</div>`
+  return markup`<li><strong>${groupLink(id, links.root)}</strong> ${joinHtml(facts, ' · ')}${alert && [' · ', alertLabel(alert, links)]}${diagnosis}</li>\n`
 }

@@ -11,6 +11,7 @@ import { otherProblems } from '../../../../answers/status/sections.ts'
 import type { Brief, Status } from '../../../../answers/status/status-json.ts'
 import { incidentHref } from '../incidents.ts'
 import { badge, highRiskBadge, runbookLink, symbolOf, type Level, type Links } from '../layout.ts'
+import { prose } from '../prose.ts'
 import { foldOut, thousands } from './parts.ts'
 
 /**
@@ -29,11 +30,11 @@ export function verdictCard(status: Status, ongoing: Incident | undefined, links
   const { service } = status.cluster
   const level = shownLevel(status)
   const isAtHighRisk = highRisk !== undefined
-  const risk = isAtHighRisk && markup`<p class="warning" id="high-risk">${sentence(highRisk)}</p>`
-  const remark = adviceBesideSteps !== '' && markup`<p class="advice">${sentence(adviceBesideSteps)}</p>`
+  const risk = isAtHighRisk && markup`<p class="warning" id="high-risk">${prose(highRisk, links)}</p>`
+  const remark = adviceBesideSteps !== '' && markup`<p class="advice">${prose(adviceBesideSteps, links)}</p>`
   return markup`<section class="card verdict ${level}${isAtHighRisk && ' at-risk'}" id="verdict" aria-label="Verdict">
 <p class="verdict-head">${badge(level)} ${isAtHighRisk && highRiskBadge(links)}${ongoing && incidentLine(ongoing, Date.parse(status.time), links)}<span class="verdict-links">${runbookLink(main?.runbook, links)}</span></p>
-<div role="status"><h1${summary.length > maxShortSummary && markup` class="long"`}>${sentence(summary)}</h1></div>
+<div role="status"><h1${summary.length > maxShortSummary && markup` class="long"`}>${prose(summary, links)}</h1></div>
 ${stepList(status.brief.steps, links)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
 ${
   turns.length > 0 &&
@@ -87,14 +88,14 @@ function aboutCluster({ cluster: { mode }, partitions: { total }, migration }: S
 function stepList(steps: Brief['steps'], links: Links): HtmlValue {
   const items = steps.map(
     ({ text, why, runbook }) =>
-      markup`<li><strong>${sentence(text)}</strong> ${sentence(why)}${runbookLink(runbook, links)}</li>`,
+      markup`<li><strong>${prose(text, links)}</strong> ${prose(why, links)}${runbookLink(runbook, links)}</li>`,
   )
   return items.length > 0 && markup`<ol id="steps" aria-label="Next steps">${items}</ol>`
 }
 
 function findingItem({ severity, text, advice, runbook }: Finding, links: Links): Html {
   const symbol = symbolOf(severity === 'note' ? 'unknown' : severity)
-  return markup`<li>${symbol}<span class="unseen">${severity}:</span> ${sentence(text)} ${advice !== '' && markup`<span class="quiet">${sentence(advice)}</span>`}${runbookLink(runbook, links)}</li>`
+  return markup`<li>${symbol}<span class="unseen">${severity}:</span> ${prose(text, links)} ${advice !== '' && markup`<span class="quiet">${prose(advice, links)}</span>`}${runbookLink(runbook, links)}</li>`
 }
 
 function lines(id: string, items: readonly Html[], noun: string): HtmlValue {

@@ -19,6 +19,7 @@ import type { Status } from '../../../../answers/status/status-json.ts'
 import { toleratedFailures } from '../../../../engine/questions/what-if/tolerance.ts'
 import type { WebDeps } from '../../contract.ts'
 import { runbookLink, type Links, type PageContent } from '../layout.ts'
+import { prose } from '../prose.ts'
 import { countsCard, type Tallies } from './counts.ts'
 import { groupsCard } from './groups.ts'
 import { historyCard, timelineCard } from './history.ts'
@@ -83,9 +84,9 @@ const maxOpenLines = 6
 
 function listOf({ id, lines, more }: StatusSection, links: Links): Html {
   const item = ({ pieces, runbook, steps = [] }: SectionLine): Html => {
-    const stepItems = steps.map((step) => markup`<li>${step.map(pieceHtml)}</li>`)
+    const stepItems = steps.map((step) => markup`<li>${step.map((piece) => pieceHtml(piece, links))}</li>`)
     const stepList = steps.length > 0 && markup`<ul>${stepItems}</ul>`
-    return markup`<li>${pieces.map(pieceHtml)}${runbookLink(runbook, links)}${stepList}</li>\n`
+    return markup`<li>${pieces.map((piece) => pieceHtml(piece, links))}${runbookLink(runbook, links)}${stepList}</li>\n`
   }
   const items = [...lines.map(item), ...(more === '' ? [] : [markup`<li>and ${more}</li>\n`])]
   const folded = items.slice(maxOpenLines)
@@ -93,9 +94,11 @@ function listOf({ id, lines, more }: StatusSection, links: Links): Html {
   return markup`<ul>\n${items.slice(0, maxOpenLines)}</ul>\n${rest}`
 }
 
-function pieceHtml(piece: Piece): HtmlValue {
-  if (typeof piece === 'string') return sentence(piece)
+function pieceHtml(piece: Piece, links: Links): HtmlValue {
+  if (typeof piece === 'string') return prose(piece, links)
   const { text, look } = piece
   if (text === '') return undefined
-  return look === 'strong' ? markup`<strong>${text}</strong>` : markup`<span class="${look}">${sentence(text)}</span>`
+  return look === 'strong'
+    ? markup`<strong>${text}</strong>`
+    : markup`<span class="${look}">${prose(text, links)}</span>`
 }
