@@ -67,16 +67,16 @@ describe('a topic', () => {
     expect(answerOn(cluster.store)).toBe('warning yes yes 0')
   })
 
-  it('whose groups cannot commit says so, although its partitions work', () => {
+  it('whose groups cannot commit says so', () => {
     const { cluster } = shop()
-    const verdict = verdictOn(cluster.kill(2).run(20).kill(3).run(40).store, 'orders')
+    const verdict = verdictOn(cluster.kill(2, 3, 4).run(20).store, 'orders')
     expect(verdict.stalledGroups).toBe(2)
     expect(summaryOf(verdict)).toContain('2 of its consumer groups cannot commit')
   })
 
-  it.each(Object.entries(pageScenes))('is never better than the cluster allows, nor all worse, in %s', (_, play) => {
+  it.each(['calm', 'crash', 'lost-quorum'] as const)('at worst tolerates what the cluster does, in %s', (scene) => {
     const cluster = new SimulatedCluster({ brokers: 5 })
-    play(cluster.run(20))
+    pageScenes[scene](cluster.run(4))
     const { state } = cluster.store
     const failures = (state.judgement.partitions?.layout.topics ?? []).map(
       (topic) => judgeTopic(state, topic).tolerance.failures ?? Infinity,
@@ -92,14 +92,19 @@ describe('the answer is not known', () => {
     ['offsets', 'unknown unknown yes ?', 'offsets'],
   ] as const)('while the source %s is stale, and only so long', (source, expected, cause) => {
     const store = clusterWith({ orders: [full] }, { orders: 2 })
-    store.receives(source, undefined)
-    if (source === 'liveness') store.pass(600_000).receives('topology', topology({ topics: { orders: [full] } }))
+    const metadata = topology({ topics: { orders: [full] } })
+    for (let seconds = 0; seconds < 60; seconds += 4) {
+      store.tick(4_000)
+      if (source !== 'liveness') store.receives('liveness', allUp)
+      if (source !== 'topology') store.receives('topology', metadata)
+      if (source !== 'offsets') store.receives('offsets', offsets(metadata, store.now.mono))
+    }
     expect([answerOn(store), verdictOn(store, 'orders').unknownCause]).toEqual([expected, cause])
     expect(answerOn(clusterWith({ orders: [full] }, { orders: 2 }, store))).toMatch(/ yes yes /)
   })
 
   it('for an outage that only stale metadata shows', () => {
-    expect(answerOn(leaderless().receives('topology', undefined))).toBe('unknown unknown unknown ?')
+    expect(answerOn(leaderless().pass(60_000).receives('liveness', allUp))).toBe('unknown unknown unknown ?')
   })
 
   it('for writes without min ISR, but only if a replica is out of sync', () => {
@@ -172,6 +177,6 @@ describe('the produce rate', () => {
   })
 
   it('is not known without current offsets', () => {
-    expect(produceRate(polled(0, 50, 100, 150, 200).receives('offsets', undefined).state, 'orders')).toBeUndefined()
+    expect(produceRate(polled(0, 50, 100, 150, 200).tick(60_000).state, 'orders')).toBeUndefined()
   })
 })

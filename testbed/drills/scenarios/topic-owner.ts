@@ -103,6 +103,7 @@ async function availabilityAgrees(_: Cluster, drill: RunningDrill): Promise<Find
       detail: `${name}: ${counted.toFixed(1)} s counted, the producer failed for ${failed.toFixed(1)} s; incidents: ${incidents.length}`,
     })
   }
+  for (const { detail } of findings) drill.print(detail)
   return { ok: findings.every(({ ok }) => ok), detail: findings.map(({ detail }) => detail).join('\n') }
 }
 

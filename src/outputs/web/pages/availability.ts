@@ -9,7 +9,6 @@ import { availabilityReply } from '../api/availability.ts'
 import type { WebDeps } from '../contract.ts'
 import type { PageContent } from './layout.ts'
 import { topicLink } from './links.ts'
-import { topicLink } from './links.ts'
 import { pager } from './pager.ts'
 
 const css = `

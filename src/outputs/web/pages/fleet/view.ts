@@ -29,7 +29,7 @@ export interface RowDetails {
   readonly recent?: Incident | undefined
   /** Unix ms at which the cluster was read. */
   readonly now: number
-  readonly names: KnownNames
+  readonly names?: KnownNames
   readonly lastDay: LastDay
 }
 
@@ -57,7 +57,7 @@ function row(cluster: ClusterSummary, details: RowDetails, links: Links): Html {
   const since = incident && markup` <span class="since">${incident}</span>`
   return markup`<tr id="cluster-${name}" class="${level}">
 <td class="level">${badge(level)}</td><th scope="row"><a id="link-${name}" href="${root}">${name}</a></th>
-<td class="what">${highRisk !== undefined && markup`${highRiskBadge({ root })} `}${prose(summary, { ...links, root, names: details?.names })}${firstStep(cluster, why)}${runbookLink(runbook, links)}${since}</td>
+<td class="what">${highRisk !== undefined && markup`${highRiskBadge({ root })} `}${prose(summary, { ...links, root, names: details.names })}${firstStep(cluster, why)}${runbookLink(runbook, links)}${since}</td>
 ${figure('brokers', brokers && brokerCount(brokers, toleratedFailures))}${figure('quorum', quorumCount(quorum))}${figure('failures tolerated', toleratedCount(toleratedFailures))}
 <td class="day tl">${stripSvg(day.columns, dayText(day))}</td></tr>`
 }
