@@ -78,7 +78,7 @@ function resultsHtml(availability: AvailabilityJson, query: URLSearchParams): Ht
     markup`${!topic.isDeleted && topicLink(topic.topic, '', 'The topic now')} <a href="${availabilityHref({ topic: undefined }, query)}">The cluster and all topics</a> `
   const json = markup`<a href="api/v1/availability?${queryWith(query, {})}">JSON</a>`
   const head = markup`<section class="ir-card ir-availability" id="figures">
-<h2 class="ir-title">${topic === undefined ? 'The cluster' : ['Topic ', topic.isDeleted ? topic.topic : topicLink(topic.topic, './')]}${tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`}</h2>
+<h2 class="ir-title">${topic === undefined ? 'The cluster' : `Topic ${topic.topic}`}${tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`}</h2>
 <p>${periodText(availability)}, ${maintenanceText(availability)}</p>
 ${figuresHtml(topic ?? availability.cluster, availability)}<p class="ir-quiet">${definition} Maintenance is time without writes in a planned restart or a failover test.</p>
 <p class="ir-links">${all}<a href="incidents">Incidents</a> ${json}</p></section>\n`
