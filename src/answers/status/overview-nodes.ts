@@ -83,6 +83,12 @@ export function overviewNodes(state: State): readonly NodeOverview[] {
   ]
 }
 
+/** One broker of `overviewNodes`. undefined if the exporter does not know it. */
+export function brokerOverview(state: State, id: number): NodeOverview | undefined {
+  const broker = state.judgement.brokers.get(id)
+  return broker && brokerNode(state, id, broker, replicaLags(state).get(id))
+}
+
 const stateWords: Readonly<Record<BrokerCondition['kind'] | MemberCondition['kind'], string>> = {
   up: 'up',
   unknown: 'unknown',

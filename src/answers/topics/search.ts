@@ -6,7 +6,7 @@ import { judgeTopic } from '../../engine/tracking/topic-verdicts.ts'
 import { addressText } from '../../model/helpers/address.ts'
 import { pageOf, type Paged } from '../../model/helpers/paging.ts'
 import { groupListOf, type GroupVerdict } from '../status/groups.ts'
-import { overviewNodes, type NodeOverview } from '../status/overview-nodes.ts'
+import { brokerOverview, type NodeOverview } from '../status/overview-nodes.ts'
 import { matching, nearestNames } from './names.ts'
 import type { TopicSummary } from './topic-json.ts'
 import { isListed, topicGaps, topicSummaryOf, type WantsTopic } from './topic-list.ts'
@@ -51,7 +51,7 @@ export function search(state: State, { text, wantsTopic, perPage, pageOfKind }: 
   return {
     topics: { ...topics, items: topics.items.map((topic) => topicSummaryOf(state, judgeTopic(state, topic))) },
     groups,
-    brokers,
+    brokers: { ...brokers, items: brokers.items.flatMap((id) => brokerOverview(state, id) ?? []) },
     total,
     nearest:
       total > 0
@@ -66,15 +66,13 @@ export function search(state: State, { text, wantsTopic, perPage, pageOfKind }: 
 }
 
 /** A broker has several names: `2`, `broker 2`, its host and its rack. The port counts only after a colon, because all share it. */
-function matchingBrokers(state: State, text: string): readonly NodeOverview[] {
+function matchingBrokers(state: State, text: string): readonly number[] {
   const names = [...state.judgement.brokers].flatMap(([id, { address, rack }]) => {
     const host = address && (text.includes(':') ? addressText(address) : address.host)
     const asWord = /^broker/i.test(text) ? `broker ${id}` : undefined
-    return [String(id), asWord, host, rack].flatMap((name) => (name === undefined ? [] : { id: String(id), name }))
+    return [String(id), asWord, host, rack].flatMap((name) => (name === undefined ? [] : { id, name }))
   })
-  const ids = new Set(matching(names, ({ name }) => name, text).map(({ id }) => id))
-  const nodes = ids.size === 0 ? [] : overviewNodes(state).filter(({ kind }) => kind === 'broker')
-  return [...ids].flatMap((id) => nodes.find((node) => node.id === id) ?? [])
+  return [...new Set(matching(names, ({ name }) => name, text).map(({ id }) => id))]
 }
 
 /** Whether the exporter knows a name, and so has a page for it. */

@@ -9,6 +9,7 @@ import type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
 import type { TopicLevel } from '../../engine/tracking/topic-verdicts.ts'
 import type { ForecastStatus } from '../risks/forecasts.ts'
 import type { RiskStatus } from '../risks/report.ts'
+import type { Finding } from '../status/finding.ts'
 
 export type { Answer, PartitionState, TopicLevel }
 
@@ -18,11 +19,14 @@ export interface TopicSummary {
   readonly isInternal: boolean
   readonly level: TopicLevel
   readonly summary: string
+  /** The findings about the topic itself, such as lost records. `summary` has the text of the first. */
+  readonly findings: readonly Finding[]
   /** With acks=all. */
   readonly writes: Answer
   readonly reads: Answer
   /** -1 if partitions already fail. */
   readonly toleratedFailures?: number | undefined
+  readonly toleratedFailuresForReads?: number | undefined
   readonly partitionCount: number
   /** The partitions that are not known to be healthy, the worst state first. */
   readonly affected: readonly AffectedPartitions[]
@@ -39,7 +43,6 @@ export interface AffectedPartitions {
 }
 
 export interface TopicStatus extends TopicSummary {
-  readonly toleratedFailuresForReads?: number | undefined
   readonly replicationFactor?: number | undefined
   readonly minIsr?: number | undefined
   /** When the exporter last saw a record arrive. Absent if it has seen none, or cannot read all partitions now. */

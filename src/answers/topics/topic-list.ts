@@ -8,6 +8,8 @@ import { produceRate } from '../../engine/tracking/ledger/produce-rate.ts'
 import { judgeTopic, topicLevels, type TopicVerdict } from '../../engine/tracking/topic-verdicts.ts'
 import type { Topic } from '../../model/facts/topology.ts'
 import { ranges } from '../../model/text/text.ts'
+import { publicFinding } from '../status/finding.ts'
+import { findingsOfFaults } from '../status/notice-text.ts'
 import { matching } from './names.ts'
 import type { TopicSummary } from './topic-json.ts'
 import { summaryOf } from './wording.ts'
@@ -90,17 +92,21 @@ export function topicGaps(state: State): readonly string[] {
 }
 
 export function topicSummaryOf(state: State, verdict: TopicVerdict): TopicSummary {
-  const { topic, level, writes, reads, tolerance, affected } = verdict
+  const { topic, level, writes, reads, affected } = verdict
+  const tolerance = verdict.tolerance()
+  const findings = findingsOfFaults(state, verdict.ownFaults).map(publicFinding)
   // A leader that cannot be read keeps its last offset, which would look like a lower rate.
   const rate = reads.answer === 'yes' && writes.answer !== 'unknown' ? produceRate(state, topic.name) : undefined
   return {
     topic: topic.name,
     isInternal: topic.internal,
     level,
-    summary: summaryOf(verdict),
+    summary: summaryOf(verdict, tolerance, findings),
+    findings,
     writes: writes.answer,
     reads: reads.answer,
     toleratedFailures: tolerance.failures,
+    toleratedFailuresForReads: tolerance.failuresForReads,
     partitionCount: topic.count,
     affected: partitionStates.flatMap((each) => {
       const numbers = affected.get(each)

@@ -55,7 +55,6 @@ export function topicStatusOf(state: State, request: TopicRequest): TopicStatus 
   const rows = pageOf(affectedFirst(state, topic), partitionsPerPage, partitionPage)
   return {
     ...topicSummaryOf(state, verdict),
-    toleratedFailuresForReads: verdict.tolerance.failuresForReads,
     ...settings,
     ...silenceFields(state, name),
     notChecked: verdict.writes.answer === 'yes' ? notChecked(state, settings.minIsr) : [],

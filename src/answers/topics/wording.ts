@@ -2,6 +2,7 @@
 import type { PartitionState, UnknownCause } from '../../engine/questions/topics/access.ts'
 import type { Tolerance, ToleranceGap, TopicVerdict } from '../../engine/tracking/topic-verdicts.ts'
 import { allOf, brokers, capitalize, count, fullList, thousands } from '../../model/text/text.ts'
+import type { Finding } from '../status/finding.ts'
 
 const causeTexts: Readonly<Record<UnknownCause, string>> = {
   stale: 'the exporter has no current metadata of the cluster',
@@ -29,16 +30,17 @@ const predicates: Readonly<Partial<Record<PartitionState, readonly [string, stri
   under_replicated: ['is under-replicated', 'are under-replicated'],
 }
 
-export function summaryOf(verdict: TopicVerdict): string {
-  const { writes, troubledBrokers, hasOwnFault, stalledGroups } = verdict
+/** `findings` are those of the topic's own faults. */
+export function summaryOf(verdict: TopicVerdict, tolerance: Tolerance, findings: readonly Finding[]): string {
+  const { writes, troubledBrokers, stalledGroups } = verdict
   const sentences = [
     accessText(verdict),
     statesText(verdict),
-    writes.answer === 'yes' && toleranceText(verdict.tolerance),
+    writes.answer === 'yes' && toleranceText(tolerance),
     troubledBrokers.length > 0 &&
       writes.failing === 0 &&
       `It has replicas on ${brokers(troubledBrokers)}, which ${troubledBrokers.length === 1 ? 'has' : 'have'} a fault.`,
-    hasOwnFault && "A finding in the cluster's status names this topic.",
+    findings[0]?.text ?? false,
     stalledGroups > 0 && `${thousands(stalledGroups)} of its consumer groups cannot commit or rebalance.`,
   ]
   return sentences.filter((sentence) => sentence !== false).join(' ')

@@ -25,6 +25,7 @@ export function topicText(topic: TopicJson | UnknownTopic, pageUrl: string): str
     lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${line}`)]
   const lines = [
     factTexts(topic).join(', '),
+    ...topic.findings.map(({ text, advice }, index) => `${index > 0 ? text : ''} ${advice}`.trim()).filter(Boolean),
     ...topic.notChecked,
     ...section(
       'The cluster',

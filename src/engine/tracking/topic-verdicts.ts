@@ -3,6 +3,7 @@
  * of the cluster's faults concern it. The topic's page, the list of topics, the search and `status --topic` all ask here.
  */
 import type { Topic } from '../../model/facts/topology.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { PremiseName } from '../questions/what-if/objections.ts'
 import { marginCaveats } from '../questions/what-if/tolerance.ts'
@@ -10,10 +11,10 @@ import { topicAccess, type TopicAccess } from '../questions/topics/access.ts'
 import { replicaBrokers } from '../questions/topics/details.ts'
 import type { Watched } from '../situation.ts'
 import { unexplainedStalls } from '../subjects/partitions/unexplained-stalls.ts'
-import { marginsOfTopic } from '../subjects/redundancy/margins.ts'
+import { marginsOfTopic, type Margins } from '../subjects/redundancy/margins.ts'
 import type { Row } from './faults/fault.ts'
-import { shownFaults } from './faults/faults.ts'
-import { allKinds, faultKinds } from './faults/kinds.ts'
+import { shownFaults, type ShownFault } from './faults/faults.ts'
+import { allKinds, faultKinds, type KindWith } from './faults/kinds.ts'
 
 /** Worst first. */
 export const topicLevels = ['critical', 'warning', 'unknown', 'ok'] as const
@@ -33,14 +34,17 @@ export interface Tolerance {
   readonly isUsedUp: boolean
 }
 
+type TopicFault = ShownFault<KindWith<{ readonly shows: 'text' }>>
+
 export interface TopicVerdict extends TopicAccess {
   readonly topic: Topic
   readonly level: TopicLevel
-  readonly tolerance: Tolerance
+  /** A function, because the list judges thousands of topics, and shows this for only one page of them. */
+  readonly tolerance: () => Tolerance
   /** The brokers with a replica of the topic that have a fault which the ISRs do not show. */
   readonly troubledBrokers: readonly number[]
-  /** A fault names the topic: it has lost records, or had an unclean election. */
-  readonly hasOwnFault: boolean
+  /** The faults of the topic itself, such as lost records. */
+  readonly ownFaults: readonly TopicFault[]
   /** The number of its consumer groups that can neither commit nor rebalance. */
   readonly stalledGroups: number
 }
@@ -63,6 +67,11 @@ const otherKinds = allKinds.filter((kind) => {
   return !('coveredBy' in forStop && shownByPartitions.has(forStop.coveredBy))
 })
 
+/** A fault of a consumer group can name a topic too, but says nothing about the topic. */
+function isOfTopic(fault: ShownFault): fault is TopicFault {
+  return faultKinds[fault.kind].shows === 'text' && 'topic' in fault.subject && !('consumergroup' in fault.subject)
+}
+
 /** The brokers and topics that the cluster's other faults are about. */
 const troublesOf = memoize((situation: Watched) => {
   const faults = shownFaults(situation, otherKinds).filter(({ severity }) => severity !== 'note')
@@ -77,7 +86,7 @@ const troublesOf = memoize((situation: Watched) => {
   const brokers = new Set([...ofBrokers.flatMap((fault) => fault.brokers), ...impaired])
   return {
     brokers: [...brokers].sort((a, b) => a - b),
-    topics: new Set(faults.flatMap(({ subject }) => subject['topic'] ?? [])),
+    byTopic: groupBy(faults.filter(isOfTopic), ({ subject }) => subject['topic']),
     stalledGroups,
     isQuorumUnknown,
     stalledRows: unexplainedStalls(situation.judgement),
@@ -86,24 +95,27 @@ const troublesOf = memoize((situation: Watched) => {
 
 /** `topic` is one of the judgement's partition table. */
 export function judgeTopic(situation: Watched, topic: Topic): TopicVerdict {
-  const { partitions } = situation.judgement
+  const { partitions, margins } = situation.judgement
   const troubles = troublesOf(situation)
   const access = topicAccess(situation, topic)
   const troubledBrokers = troubles.brokers.filter((id) => partitions && replicaBrokers(partitions, topic).includes(id))
-  const tolerance = toleranceOf(situation, topic, access, troubledBrokers)
-  const hasOwnFault = troubles.topics.has(topic.name)
+  const tolerance = (): Tolerance => toleranceOf(situation, topic, access, troubledBrokers)
+  const ownFaults = troubles.byTopic.get(topic.name) ?? []
   const stalledGroups = troubles.stalledGroups.get(topic.name) ?? 0
-  const hasWarning = tolerance.isUsedUp || troubledBrokers.length > 0 || hasOwnFault || stalledGroups > 0
+  // If the cluster has redundancy left, so has each of its topics.
+  const hasWarning =
+    access.affected.size + troubledBrokers.length + ownFaults.length + stalledGroups > 0 ||
+    (isUsedUp(margins) && tolerance().isUsedUp)
   const { writes, reads, affected, unknownCause } = access
   const level = levelOf(access, hasWarning)
-  return { topic, level, writes, reads, affected, unknownCause, tolerance, troubledBrokers, hasOwnFault, stalledGroups }
+  return { topic, level, writes, reads, affected, unknownCause, tolerance, troubledBrokers, ownFaults, stalledGroups }
 }
 
 /** A topic that has never taken writes with acks=all is only a warning, because its producers may not ask for that. */
 function levelOf({ writes, reads, affected }: TopicAccess, hasWarning: boolean): TopicLevel {
   if (writes.failing > (affected.get('never_writable')?.length ?? 0)) return 'critical'
   if (affected.has('unknown') || writes.answer === 'unknown' || reads.answer === 'unknown') return 'unknown'
-  return hasWarning || affected.size > 0 ? 'warning' : 'ok'
+  return hasWarning ? 'warning' : 'ok'
 }
 
 /** As for the whole cluster, a positive number needs every part of it to be known. */
@@ -129,6 +141,10 @@ function toleranceOf(situation: Watched, topic: Topic, access: TopicAccess, trou
     failures,
     failuresForReads: access.reads.failing > 0 ? -1 : ifSure(forReads),
     gap: failures === undefined ? gap : undefined,
-    isUsedUp: Math.min(margins?.leader.redundant ?? Infinity, margins?.acksAll.redundant ?? Infinity) <= 0,
+    isUsedUp: isUsedUp(margins),
   }
+}
+
+function isUsedUp(margins: Margins | undefined): boolean {
+  return Math.min(margins?.leader.redundant ?? Infinity, margins?.acksAll.redundant ?? Infinity) <= 0
 }

@@ -20,7 +20,7 @@ function verdictOn({ state }: TestStore, name: string): TopicVerdict {
 /** The level, the writes, the reads and the tolerated failures. */
 function answerOn(store: TestStore, name = 'orders'): string {
   const { level, writes, reads, tolerance } = verdictOn(store, name)
-  return `${level} ${writes.answer} ${reads.answer} ${tolerance.failures ?? '?'}`
+  return `${level} ${writes.answer} ${reads.answer} ${tolerance().failures ?? '?'}`
 }
 
 const allUp = liveness({ 1: up(), 2: up(), 3: up() })
@@ -71,7 +71,7 @@ describe('a topic', () => {
     const { cluster } = shop()
     const verdict = verdictOn(cluster.kill(2, 3, 4).run(20).store, 'orders')
     expect(verdict.stalledGroups).toBe(2)
-    expect(summaryOf(verdict)).toContain('2 of its consumer groups cannot commit')
+    expect(summaryOf(verdict, verdict.tolerance(), [])).toContain('2 of its consumer groups cannot commit')
   })
 
   it.each(['calm', 'crash', 'lost-quorum'] as const)('at worst tolerates what the cluster does, in %s', (scene) => {
@@ -79,7 +79,7 @@ describe('a topic', () => {
     pageScenes[scene](cluster.run(4))
     const { state } = cluster.store
     const failures = (state.judgement.partitions?.layout.topics ?? []).map(
-      (topic) => judgeTopic(state, topic).tolerance.failures ?? Infinity,
+      (topic) => judgeTopic(state, topic).tolerance().failures ?? Infinity,
     )
     expect(Math.min(...failures)).toBe(Math.max(-1, toleratedFailures(state) ?? Infinity))
   })
@@ -114,7 +114,7 @@ describe('the answer is not known', () => {
       'ok yes yes ?',
       'ok yes yes 1',
     ])
-    expect(verdictOn(store, 'full').tolerance).toMatchObject({ gap: 'min_isr', failuresForReads: 2 })
+    expect(verdictOn(store, 'full').tolerance()).toMatchObject({ gap: 'min_isr', failuresForReads: 2 })
   })
 
   it('for a leader that lacks the listener of the exporter', () => {

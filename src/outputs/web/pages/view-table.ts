@@ -13,7 +13,7 @@ export interface Column<Row> {
 export const tableCss = `
 .name, .data th, .data td { overflow-wrap: anywhere }
 .tally { display: flex; flex-wrap: wrap; gap: .2rem 1.2rem; margin-bottom: .75rem }
-.data thead th, .data .number { white-space: nowrap }
+.data thead th, .data .number, .data :is(td, td > div) > strong { white-space: nowrap }
 .data tbody th { font-weight: 600; min-width: 10rem }
 .data .number { padding-right: 1.5rem }
 .data tbody tr:last-child > * { border-bottom: 0 }

@@ -16,7 +16,7 @@ import { topicJson, type TopicJson } from '../../api/topics.ts'
 import type { WebDeps } from '../../contract.ts'
 import { lagColumns, stateLabel } from '../groups/cells.ts'
 import { incidentHref } from '../incidents.ts'
-import { badge, symbolOf, type Level, type Links, type PageContent } from '../layout.ts'
+import { badge, runbookLink, symbolOf, type Level, type Links, type PageContent } from '../layout.ts'
 import { groupLink, hrefTo, topicLink } from '../links.ts'
 import { card } from '../overview/parts.ts'
 import { pager } from '../pager.ts'
@@ -68,6 +68,10 @@ function answerCard(topic: TopicJson, status: Status, links: Links): Html {
       String(failures === undefined ? 'not known' : Math.max(0, failures)),
     ),
   ]
+  const findings = topic.findings.map(
+    ({ text, advice, runbook }, index) =>
+      markup`<p class="name">${index > 0 && sentence(text)} ${sentence(advice)}${runbookLink(runbook, links)}</p>`,
+  )
   const ofCluster =
     status.level !== 'ok' &&
     markup`<p class="of-cluster name">${symbolOf(status.level)} <strong>The cluster:</strong> ${prose(status.summary, links)} <a class="nowrap" href="${links.root}">What to do</a></p>`
@@ -75,7 +79,7 @@ function answerCard(topic: TopicJson, status: Status, links: Links): Html {
 <p class="headline" role="status">${badge(level)} ${sentence(summary)}</p>
 <dl>${figures}</dl>
 <p id="facts">${sentence(factTexts(topic).join(' · '))}</p>
-${notChecked.map((text) => markup`<p class="quiet">${sentence(text)}</p>`)}${ofCluster}</section>\n`
+${findings}${notChecked.map((text) => markup`<p class="quiet">${sentence(text)}</p>`)}${ofCluster}</section>\n`
 }
 
 function partitionsCard(topic: TopicJson, query: URLSearchParams): Html {
