@@ -13,6 +13,7 @@ import { fleetOf, member, throwing } from '../../../../testbed/scenes/fleet-scen
 import { depsOf } from '../../../../testbed/scenes/page-scenes.ts'
 import { beforeAnything, healthy, scenes, totalOutage } from '../../../../testbed/scenes/scenes.ts'
 import { awkward, awkwardNames, shop, withReaders } from '../../../../testbed/scenes/topic-scenes.ts'
+import { divergedLogs } from '../../../support/replicated-log.ts'
 import { totalOutage as pastOutage } from '../../../support/sample-incidents.ts'
 import { serve } from '../../../support/serve.ts'
 
@@ -91,6 +92,14 @@ describe('/api/v1/topic', () => {
     const risksOf = async (name: string) =>
       (await json(depsOf(healthy()), `/api/v1/topic?topic=${name}`)).risks?.filter(({ scope }) => scope === 'topic')
     expect([await risksOf('orders'), await risksOf('pay.ments')]).toMatchObject([[{ severity: 'high' }], []])
+  })
+
+  it('says that the topic has lost records, for as long as the cluster warns of it', async () => {
+    const { store } = divergedLogs().start(1).poll().elect(1).poll()
+    const topic = await json(depsOf(store), '/api/v1/topic?topic=orders')
+    expect([topic.level === 'ok', topic.findings.length]).toEqual([false, 2])
+    expect(topic.summary).toContain('500 committed records of orders')
+    expect((await json(depsOf(store.tick(3_600_000)), '/api/v1/topic?topic=orders')).findings).toEqual([])
   })
 
   it('marks the leaders as the last known ones in a total outage', async () => {
