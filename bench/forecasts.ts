@@ -65,7 +65,7 @@ function measure(count: number): Record<string, number | string> {
     const { state } = timed(times['apply a poll'], () => store.receives('disks', disks))
     timed(times['the list'], () => forecastsOf(state))
     timed(times['the report'], () => riskReportOf(state))
-    timed(times['the page'], () => risksView({ state: () => state }))
+    timed(times['the page'], () => risksView({ state: () => state }, { root: './', hasRunbook: true }))
   }
   const median = (all: readonly number[]): string => (all.slice(-15).sort((a, b) => a - b)[7] ?? Number.NaN).toFixed(2)
   const medians = Object.entries(times).map(([name, all]) => [`${name}, ms`, median(all)] as const)

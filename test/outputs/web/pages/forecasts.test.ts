@@ -38,7 +38,7 @@ it('exports the same list', () => {
 })
 
 it('draws the free space, and its forecast down to zero', () => {
-  const html = markup`${forecastCards(riskReportOf(state))}`.toString()
+  const html = markup`${forecastCards(riskReportOf(state), { root: './', hasRunbook: true })}`.toString()
   expect(html.match(/<svg/g)).toHaveLength(2)
   expect(html.match(/class="ahead" d="[^"]*"/g)).toEqual(['class="ahead" d="M100 100L200 200"'])
 })

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { refreshScript } from '../../../../src/outputs/web/pages/refresh.ts'
 import { routes } from '../../../../src/outputs/web/routes.ts'
 import { totalOutage } from '../../../support/sample-incidents.ts'
+import { withReaders } from '../../../../testbed/scenes/topic-scenes.ts'
 import { CONTENT_TYPE, depsWith, STATUS } from '../../../../testbed/scenes/web-deps.ts'
 
 describe('the pages', () => {
@@ -66,14 +67,28 @@ describe('the pages', () => {
 
 describe('the layout', () => {
   const incident = totalOutage()
+  // The incident's report links to its topics, so they have to exist.
+  const { deps } = withReaders(Object.fromEntries(incident.topics.map(({ topic }) => [topic, 1])), {})
   const app = routes(
     depsWith({
       runbook: '# Runbook',
+      state: () => deps.state(),
+      availability: (topic, query) => deps.availability(topic, query),
       incidents: () => [incident],
       incident: (id) => (id === incident.id ? incident : undefined),
     }),
   )
-  const paths = ['/', '/incidents', `/incidents/${incident.id}`, '/groups', '/risks', '/exporter', '/runbook']
+  const paths = [
+    '/',
+    '/incidents',
+    `/incidents/${incident.id}`,
+    '/topics',
+    '/search',
+    '/groups',
+    '/risks',
+    '/exporter',
+    '/runbook',
+  ]
   const linksIn = (html: string): string[] =>
     [...html.matchAll(/ href="([^"]*)"/g)].map(([, href = '']) => href.replaceAll('&amp;', '&'))
 
@@ -86,7 +101,7 @@ describe('the layout', () => {
       `script-src ${hashOf(/<script type="module">(.*?)<\/script>/s.exec(text)?.[1] ?? refreshScript)}`,
       "connect-src 'self'",
       "base-uri 'none'",
-      "form-action 'none'",
+      "form-action 'self'",
       "frame-ancestors 'none'",
     ])
     expect(text).not.toMatch(/ (?:src|style)=|https?:/)
