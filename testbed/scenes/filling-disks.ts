@@ -83,7 +83,7 @@ export class FillingDisks extends TestStore {
 function disksOf(volumes: ReadonlyMap<number, Volume>): Disks {
   const path = '/data'
   const contents = [...volumes].map(([broker, { topics }]): LogDirContents => {
-    const all = Object.entries(topics).map(([topic, bytes]) => ({ topic, bytes, replicas: 3, isCopying: false }))
+    const all = Object.entries(topics).map(([topic, bytes]) => ({ topic, bytes, replicas: 3, lackingBytes: 0 }))
     return { broker, path, topics: all.sort((a, b) => b.bytes - a.bytes), bytesToCopy: 0 }
   })
   const directories = [...volumes].map(([broker, { topics, otherFiles = 0, totalBytes = volumeBytes }]) => {

@@ -111,12 +111,12 @@ function rejectionText(topics: readonly string[], situation: Situation): readonl
   const tools = toolsDuringFault(situation)
   return [
     withCommand(
-      'If you cannot in time, make Kafka reject their records with',
+      'If you cannot in time, note the topic\'s max.message.bytes (--describe), then make Kafka reject their records with',
       tools.setTopicConfig(topics, rejectsRecords),
     ),
     'The producers then get RecordTooLargeException, and most drop the records.',
     withCommand(
-      'Afterwards, restore the earlier max.message.bytes, or remove it with',
+      'Afterwards, restore the noted value. If there was none, run',
       tools.deleteConfigs('topic', topics, 'max.message.bytes'),
     ),
   ]

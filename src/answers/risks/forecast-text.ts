@@ -4,7 +4,7 @@ import type { State } from '../../engine/store.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { Coverage, ForecastFault, ForecastKind } from '../../engine/tracking/faults/forecasts.ts'
 import { freeSpaceOf, type FreeSpace } from '../../engine/questions/brokers/free-space.ts'
-import { minHistoryMs } from '../../engine/subjects/disks/forecast.ts'
+import { minDayHistoryMs } from '../../engine/subjects/disks/forecast.ts'
 import { fillingSteps } from '../advice/room-steps.ts'
 import { findingOf } from '../status/problem-text.ts'
 import { findingsOfFaults, type NoticeKind } from '../status/notice-text.ts'
@@ -48,7 +48,7 @@ const ofDiskSpace: ForecastWording<'disk_almost_full' | 'disk_filling'> = {
   },
   coverage: (coverage) => {
     if (coverage === undefined) return { checked: [], unchecked: [] }
-    const { measured, watchedMs, withoutFreeSpace, withoutDirectories, unread } = coverage
+    const { measured, watchedMs, coversAnHour, withoutFreeSpace, withoutDirectories, unread } = coverage
     const ofBrokers = (ids: readonly number[], why: string) => ids.length > 0 && `The disks of ${brokers(ids)}: ${why}.`
     const watched = `the exporter has watched for only ${durationText(Math.round(watchedMs / 1_000))}`
     return {
@@ -60,8 +60,8 @@ const ofDiskSpace: ForecastWording<'disk_almost_full' | 'disk_filling'> = {
           'DescribeLogDirs is not offered, or the exporter lacks the ACL Describe on the cluster',
         ),
         ofBrokers(unread, 'there is no current report'),
-        watchedMs < minHistoryMs.day &&
-          `Whether a disk fills within ${watchedMs < minHistoryMs.hour ? 'an hour' : 'a day'}: ${watched}.`,
+        !coversAnHour && 'Whether a disk fills within an hour: a trend needs the last 6 to 12 minutes.',
+        watchedMs < minDayHistoryMs && `Whether a disk fills within a day: ${watched}.`,
       ],
     }
   },

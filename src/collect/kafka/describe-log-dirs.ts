@@ -21,7 +21,7 @@ const minReplicaBytes = 21
 /** The replicas in a directory, in columns. */
 export interface ReplicaSizes {
   readonly topics: readonly ListedTopic[]
-  /** The partition's number, or -1 for a future replica. */
+  /** The partition's number. For a future replica it is -1 minus that number. */
   readonly partitions: ArrayLike<number>
   readonly bytes: ArrayLike<number>
 }
@@ -118,7 +118,7 @@ function replicaReader(reader: Reader, flexible: boolean): () => Pick<LogDir, 's
         const partition = reader.int32()
         const replicaSize = Math.max(0, reader.int64())
         reader.skip(8) // offset_lag
-        partitions[row] = reader.boolean() ? -1 : partition
+        partitions[row] = reader.boolean() ? -1 - partition : partition
         bytes[row] = replicaSize
         size += replicaSize
         reader.tags(flexible)

@@ -5,9 +5,14 @@ import { listHas } from '../../model/helpers/int-lists.ts'
 import { findRow, topicsByName, type Partitions } from '../../model/facts/topology.ts'
 import { rowsPerSlice } from './source.ts'
 
-interface Draft extends Omit<LogDirContents, 'bytesToCopy'> {
-  /** The row and the size of each replica outside the ISR. */
-  readonly behind: readonly (readonly [row: number, bytes: number])[]
+interface TopicDraft extends Omit<TopicContents, 'lackingBytes'> {
+  /** The row and the size of each replica that is being copied here. */
+  readonly copies: readonly (readonly [row: number, bytes: number])[]
+}
+
+interface Draft extends Pick<LogDirContents, 'broker' | 'path'> {
+  readonly largest: readonly TopicDraft[]
+  readonly copies: TopicDraft['copies']
 }
 
 export class ContentSums {
@@ -24,48 +29,40 @@ export class ContentSums {
     const known = topicsByName(layout)
     let done = 0
     for (const { path, replicas } of directories) {
-      const topics: TopicContents[] = []
-      const behind: [number, number][] = []
+      const topics: TopicDraft[] = []
       for (const { topic: name, first, end } of replicas.topics) {
         const topic = known.get(name)
         if (topic === undefined) continue
         let bytes = 0
-        let isCopying = false
+        const copies: [number, number][] = []
         for (let i = first; i < end; i++) {
           if (++done % rowsPerSlice === 0) yield
-          const [partition, size] = [replicas.partitions[i] ?? -1, replicas.bytes[i] ?? 0]
-          const row = partition < 0 ? -1 : findRow(layout, topic, partition)
-          const isBehind = row >= 0 && !listHas(isr, row, broker) && listHas(assigned, row, broker)
-          if (isBehind) behind.push([row, size])
+          const partition = replicas.partitions[i] ?? 0
+          const size = replicas.bytes[i] ?? 0
+          const isFuture = partition < 0
+          const row = findRow(layout, topic, isFuture ? -1 - partition : partition)
+          if (row >= 0 && (isFuture || (!listHas(isr, row, broker) && listHas(assigned, row, broker)))) copies.push([row, size])
           bytes += size
-          isCopying ||= isBehind || partition < 0
         }
-        if (bytes > 0) topics.push({ topic: topic.name, bytes, replicas: end - first, isCopying })
+        if (bytes > 0 || copies.length > 0) topics.push({ topic: topic.name, bytes, replicas: end - first, copies })
       }
-      this.#drafts.push({
-        broker,
-        path,
-        behind,
-        topics: topics.sort((a, b) => b.bytes - a.bytes).slice(0, maxListedTopics),
-      })
+      const copies = topics.flatMap((topic) => topic.copies)
+      this.#drafts.push({ broker, path, copies, largest: topics.sort((a, b) => b.bytes - a.bytes).slice(0, maxListedTopics) })
     }
   }
 
   /** `sizes` must be those of the same poll. */
-  finish({ layout, partitionBytes }: Sizes): readonly LogDirContents[] {
-    const oneCopies = new Map<string, number>()
-    const oneCopyOf = (name: string): number | undefined => {
-      const { first = 0, count = 0 } = topicsByName(layout).get(name) ?? {}
-      const bytes = oneCopies.get(name) ?? partitionBytes.subarray(first, first + count).reduce((a, b) => a + b, 0)
-      oneCopies.set(name, bytes)
-      return Number.isNaN(bytes) ? undefined : bytes
-    }
-    return this.#drafts.map(({ broker, path, topics, behind }) => ({
+  finish({ partitionBytes }: Sizes): readonly LogDirContents[] {
+    // NaN for a partition without a reported size.
+    const lackOf = ([row, bytes]: readonly [number, number]): number => Math.max(0, (partitionBytes[row] ?? Number.NaN) - bytes)
+    return this.#drafts.map(({ broker, path, largest, copies }) => ({
       broker,
       path,
-      topics: topics.map((each) => ({ ...each, oneCopyBytes: oneCopyOf(each.topic) })),
-      // A partition without a reported size (NaN) adds nothing.
-      bytesToCopy: behind.reduce((sum, [row, bytes]) => sum + Math.max(0, (partitionBytes[row] ?? 0) - bytes || 0), 0),
+      topics: largest.map(({ topic, bytes, replicas, copies: own }) => {
+        const lacking = own.reduce((sum, copy) => sum + lackOf(copy), 0)
+        return { topic, bytes, replicas, lackingBytes: Number.isNaN(lacking) ? undefined : lacking }
+      }),
+      bytesToCopy: copies.reduce((sum, copy) => sum + (lackOf(copy) || 0), 0),
     }))
   }
 }

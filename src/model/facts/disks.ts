@@ -36,7 +36,7 @@ export interface Disks {
   readonly contents?: readonly LogDirContents[] | undefined
 }
 
-/** The most topics that are listed for one directory. A topic that fills a disk is soon among the largest. */
+/** The most topics that are listed for one directory. The growth of a smaller topic goes unnamed. */
 export const maxListedTopics = 100
 
 /** What explains the growth of a log directory: writes to its topics, or replicas that are being copied to it. */
@@ -45,7 +45,7 @@ export interface LogDirContents {
   readonly path: string
   /** The largest first. Small topics are left out if there are many. */
   readonly topics: readonly TopicContents[]
-  /** What the replicas outside the ISR still lack of their leaders' size. */
+  /** The known `lackingBytes` of all topics, also of those that are left out. */
   readonly bytesToCopy: number
 }
 
@@ -53,10 +53,11 @@ export interface TopicContents {
   readonly topic: string
   readonly bytes: number
   readonly replicas: number
-  /** One of the replicas is outside the ISR, or is being moved here from another directory. */
-  readonly isCopying: boolean
-  /** The size of one copy of the whole topic, on whichever brokers. Absent if a partition was not reported. */
-  readonly oneCopyBytes?: number | undefined
+  /**
+   * What the replicas that are being copied here still lack of their leaders' size: those outside the ISR, and those
+   * that are moved from another directory. Absent if a leader's size was not reported.
+   */
+  readonly lackingBytes?: number | undefined
 }
 
 /** The replicas of one topic in one log directory. */

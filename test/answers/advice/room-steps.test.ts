@@ -37,7 +37,7 @@ describe('disks that will be full within the hour', () => {
         .map(({ text, why }) => `${text} ${why}`),
     ).toMatchInlineSnapshot(`
       [
-        "Stop or limit the producers of topic debug-logs. New room lasts only if the growth stops. If you cannot in time, make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the earlier max.message.bytes, or remove it with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`.",
+        "Stop or limit the producers of topic debug-logs. New room lasts only if the growth stops. If you cannot in time, note the topic's max.message.bytes (--describe), then make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the noted value. If there was none, run \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`.",
         "Make room on broker 1, whose disk is filling up (/data). A full disk takes its log directory offline. You can enlarge the volume, or move partitions to another disk. To shrink debug-logs, lower retention.ms or retention.bytes: that deletes the oldest records, even unread ones.",
       ]
     `)
@@ -75,6 +75,11 @@ describe('may-stop', () => {
     expect(ask(new FillingDisks().play(9, flood(20)), 'broker=1')).toMatchInlineSnapshot(
       `"no: Not yet: this stop relies on brokers 2 and 3, whose disks will be full within an hour. Follow the next steps on the status page first. To proceed anyway: --accept=disk-filling."`,
     )
+  })
+
+  it('still refuses if a poll lacks the report of that broker', () => {
+    const scene = new FillingDisks().play(9, only([2], flood(20)))
+    expect(outcome(scene.receives('disks', { brokers: new Map([[1, []]]) }), 'broker=1')).toBe('no disk-filling')
   })
 
   it('refuses a turn for it too', () => {
@@ -126,7 +131,7 @@ describe('after two brokers have died of full disks', () => {
     const scene = new FillingDisks().play(21, volumes).play(1, volumes, [2, 3])
     expect(steps(scene)).toEqual(['limit_writes debug-logs', 'make_room 1', 'make_room 2', 'make_room 3', 'start 2,3'])
     expect(status(scene).advice).toMatchInlineSnapshot(
-      `"Stop or limit the producers of topic debug-logs. If you cannot in time, make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the earlier max.message.bytes, or remove it with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`. Make room on broker 1, whose disk is nearly full (/data), then make room on broker 2, whose disk is full (/data), then make room on broker 3, whose disk is full (/data), then start brokers 2 and 3. You can enlarge the volume, or move partitions to another disk. To shrink debug-logs, lower retention.ms or retention.bytes: that deletes the oldest records, even unread ones."`,
+      `"Stop or limit the producers of topic debug-logs. If you cannot in time, note the topic's max.message.bytes (--describe), then make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the noted value. If there was none, run \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`. Make room on broker 1, whose disk is nearly full (/data), then make room on broker 2, whose disk is full (/data), then make room on broker 3, whose disk is full (/data), then start brokers 2 and 3. You can enlarge the volume, or move partitions to another disk. To shrink debug-logs, lower retention.ms or retention.bytes: that deletes the oldest records, even unread ones."`,
     )
   })
 

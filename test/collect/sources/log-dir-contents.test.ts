@@ -38,16 +38,16 @@ it('lists the topics by size, and what the replicas outside the ISR still lack',
     path: '/data',
     bytesToCopy: 70,
     topics: [
-      { topic: 'b', bytes: 500, replicas: 1, isCopying: false, oneCopyBytes: 500 },
-      { topic: 'a', bytes: 40, replicas: 2, isCopying: true, oneCopyBytes: 112 },
+      { topic: 'b', bytes: 500, replicas: 1, lackingBytes: 0 },
+      { topic: 'a', bytes: 40, replicas: 2, lackingBytes: 70 },
     ],
   })
 })
 
 it('claims no size that a leader has not reported, and counts a move between directories as copying', () => {
   expect(contentsOf({ a: [lagging], b: [inSync] }, { a: [[0, 30]], b: [[-1, 5]] }, [Number.NaN, 50])).toMatchObject({
-    bytesToCopy: 0,
-    topics: [{ oneCopyBytes: undefined }, { topic: 'b', isCopying: true }],
+    bytesToCopy: 45,
+    topics: [{ lackingBytes: undefined }, { topic: 'b', lackingBytes: 45 }],
   })
 })
 

@@ -22,6 +22,14 @@ it('keeps a forecast of hours over a restart', () => {
   expect(hoursLeft(restarted(written))).toEqual([11, 11, 11])
 })
 
+it('keeps a forecast of minutes from the first poll on', () => {
+  const scene = new FillingDisks().play(9, flood(20))
+  const next = new FillingDisks().setClock(scene.now.wall - new FillingDisks().now.wall)
+  sectionOf(next).read(sectionOf(scene).write()?.parts ?? {}, scene.now.wall)
+  const { state } = next.play(1, (broker) => flood(20)(broker, 9))
+  expect(state.judgement.disks.map(({ forecast }) => forecast?.pages)).toEqual([true, true, true])
+})
+
 it.each([
   ['a file without the part', {}, 0],
   ['a damaged part', { freeSpace: [{ broker: 'one' }] }, 0],

@@ -1,6 +1,7 @@
 /** What the history of a log directory's free space covers. */
 import type { Situation } from '../../situation.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
+import { coversAnHour } from '../../subjects/disks/forecast.ts'
 import { noSpaceHistory, type SpaceHistory } from '../../subjects/disks/space-history.ts'
 
 export interface FreeSpace {
@@ -28,14 +29,15 @@ export function freeSpaceOf(situation: Situation, { broker, path, forecast }: Di
     .map(({ at, free }) => ({ secondsAgo: Math.round((situation.at.mono - at) / 1_000), bytes: free }))
 }
 
-/** For how long the free space has been watched: by this process, and with what the state file had. */
+/** For how long the free space has been watched, and whether that covers the next hour. Undefined if it is not reported. */
 export function watchedFor(
   situation: Situation,
   broker: number,
   path: string,
-): { recentMs: number; allMs: number } | undefined {
-  const { recent, lows } = spaceOf(situation, broker, path)
+): { ms: number; coversAnHour: boolean } | undefined {
+  const space = spaceOf(situation, broker, path)
+  const { recent, lows } = space
   const [first, last] = [recent[0], recent.at(-1)]
   if (first === undefined || last === undefined) return undefined
-  return { recentMs: last.at - first.at, allMs: last.at - Math.min(first.at, lows[0]?.at ?? first.at) }
+  return { ms: last.at - Math.min(first.at, lows[0]?.at ?? first.at), coversAnHour: coversAnHour(space) }
 }

@@ -53,7 +53,7 @@ interface Directory {
   readonly forecast: DiskForecast | undefined
 }
 
-export interface RestoredLows extends Pick<SpaceHistory, 'lows'> {
+export interface RestoredSpace extends Pick<SpaceHistory, 'lows' | 'recent'> {
   readonly broker: number
   readonly path: string
   readonly totalBytes: number
@@ -65,8 +65,8 @@ export interface DiskHistory {
   readonly brokers: ReadonlyMap<number, { readonly at: Instant; readonly directories: readonly Directory[] }>
   /** The brokers that have come back since they reported an offline directory. A restart may have repaired it. */
   readonly outdated?: readonly number[]
-  /** The last day's lows from the state file. A directory starts from them at its first report. */
-  readonly restored?: readonly RestoredLows[]
+  /** The samples from the state file. A directory starts from them at its first report. */
+  readonly restored?: readonly RestoredSpace[]
 }
 
 export const noDisks: DiskHistory = { newest: undefined, brokers: new Map() }
@@ -120,7 +120,7 @@ function withReports(before: DiskHistory, { disks, knownBrokers }: View): DiskHi
     const next = directories.slice(0, maxDirectories).map((directory) => {
       const contents = contentsOf.get(id)?.find(({ path }) => path === directory.path)
       const logBytes = logBytesOnVolume(directories, directory)
-      const earlier = withRestoredLows(known.get(directory.path), directory, restoredOf.get(id))
+      const earlier = withRestoredSpace(known.get(directory.path), directory, restoredOf.get(id))
       return nextDirectory(earlier, directory, { at: at.mono, logBytes, contents })
     })
     brokers.set(id, { at, directories: next })
@@ -129,14 +129,14 @@ function withReports(before: DiskHistory, { disks, knownBrokers }: View): DiskHi
   return { newest: value, brokers, ...(restored && { restored }) }
 }
 
-function withRestoredLows(
+function withRestoredSpace(
   before: Directory | undefined,
   newest: LogDir,
-  restored: readonly RestoredLows[] = [],
+  restored: readonly RestoredSpace[] = [],
 ): Directory | undefined {
   const saved = restored.find(({ path }) => path === newest.path)
   if (saved === undefined) return before
-  const space = { ...(before?.space ?? noSpaceHistory), lows: saved.lows }
+  const space = { ...noSpaceHistory, lows: saved.lows, recent: saved.recent }
   return { newest, space, totalBytes: saved.totalBytes, forecast: undefined }
 }
 
@@ -204,9 +204,13 @@ export function judgeDisks(
   for (const [broker, { at, directories }] of history.brokers) {
     const state = brokers.get(broker)?.state
     const isFresh = hasCurrentReport(history, broker) && now.mono - at.mono <= maxReportAgeMs
-    if (state === undefined || (state !== 'down' && !isFresh)) continue
+    if (state === undefined) continue
+    // A missing report does not end a forecast for the next hour. It stays until its time is well past.
+    const staysFailing = ({ newest, forecast }: Directory): boolean =>
+      newest.isOnline && forecast !== undefined && isWithinTheHour(forecast) && now.mono - at.mono <= forecast.fullInMs + maxReportAgeMs
+    const current = state === 'down' || isFresh ? directories : directories.filter(staysFailing)
     const { dirErrors = [] } = lifecycles?.get(lifecycleKey({ kind: 'broker', id: String(broker) })) ?? {}
-    const problems = directories.flatMap((directory): readonly DiskProblem[] => {
+    const problems = current.flatMap((directory): readonly DiskProblem[] => {
       const { newest, space, totalBytes, forecast } = directory
       const errors = dirErrors.filter(({ detail }) => `${detail}/`.startsWith(`${newest.path}/`))
       const isFullByLog = errors.some(({ cause }) => cause === 'disk_full')
@@ -238,8 +242,10 @@ export function judgeDisks(
 
 /** Whether the directory of a running broker will be full so soon that no stop may rely on the broker. */
 export function isAboutToFail({ fullAt, forecast }: DiskProblem): boolean {
-  return fullAt !== undefined && forecast !== undefined && (forecast.pages || forecast.fullInMs < failsWithinMs)
+  return fullAt !== undefined && forecast !== undefined && isWithinTheHour(forecast)
 }
+
+const isWithinTheHour = ({ pages, fullInMs }: DiskForecast): boolean => pages || fullInMs < failsWithinMs
 
 /**
  * Whether the free space is below both limits. False if the free space is unknown. If the size of the volume is

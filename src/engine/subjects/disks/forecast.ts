@@ -28,7 +28,7 @@ export interface DiskForecast {
   readonly bytesPerSecond: number
   /** `copying`: the replicas that are being copied here do not fit. `other_files`: they grow more than the partitions. */
   readonly driver: 'writes' | 'copying' | 'other_files'
-  /** The topics that explain a good part of the growth, the fastest first. */
+  /** The topics that together explain most of the growth, the fastest first. */
   readonly topics: readonly GrowingTopic[]
   readonly pages: boolean
 }
@@ -43,12 +43,15 @@ const retentionCycleMs = 6 * minute
 const shortWindow: Window = { spanMs: 15 * minute, minSpanMs: retentionCycleMs, cycleMs: retentionCycleMs }
 const oneCycle: Window = { ...shortWindow, spanMs: retentionCycleMs }
 const longSpansMs = [hour, 3 * hour, 6 * hour]
-/** How long a volume must have been watched before the absence of a forecast says anything about an hour, or a day. */
-export const minHistoryMs = { hour: retentionCycleMs, day: 6 * hour }
+/** How long a volume must have been watched before the absence of a forecast says anything about the next day. */
+export const minDayHistoryMs = 6 * hour
 const trustFactor = 4
 /** A forecast ends only when the time left is this many times its limit, so that it does not come and go. */
 const hysteresis = 1.5
-/** Growth that usually ends by itself pages only within both of these limits. */
+/**
+ * Growth that has always ended by itself pages only with less than this time left. Growth of other files must also
+ * have left less than this share of the volume free.
+ */
 const lastResort = { ms: 10 * minute, share: 0.05 }
 /** A topic is named if it explains this share of the growth. */
 const minTopicShare = 0.15
@@ -79,27 +82,29 @@ export function forecastOf(
   const volume: Volume = { recent: history.recent.map(pointOf), lows: history.lows.map(pointOf), room, before }
   const freeShare = free / (totalBytes ?? Infinity)
   const short = shortTrend(volume)
-  const isLastResort = short !== undefined && room <= short.rate * lastResort.ms && freeShare <= lastResort.share
-  // With some tolerance, because a poll rarely hits the lowest point.
+  const isImminent = short !== undefined && room <= short.rate * lastResort.ms
   const recoveries = recoveriesFrom(
     history.lows.map(({ at, free: level }) => ({ at, level })),
+    // A volume that was all but full was rescued, and has no cycle.
+    lastResort.share * (totalBytes ?? 0),
+    // With some tolerance, because a poll rarely hits the lowest point.
     1.1 * free,
   )
   // Two recoveries show a cycle. One may have been an operator who made room, but has not stopped the writer.
   const isUsual = recoveries.count >= 2 && (short?.rate ?? 0) <= 1.5 * recoveries.usualRate
-  const urgent = isUsual && !isLastResort ? undefined : short
+  const urgent = isUsual && !isImminent ? undefined : short
   // A new broker or topic grows until retention sets in, so slow growth counts only once the volume is half full.
   const isNewLow = freeShare <= 0.5 && recoveries.count === 0
   const rate = urgent?.rate ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
   if (rate === undefined) return undefined
   const driver = !fits ? 'copying' : isDrivenByOtherFiles(history, volume) ? 'other_files' : 'writes'
-  const hasLasted = before?.pages === true || (urgent?.isEstablished === true && isSustained(volume))
+  const hasLasted = before?.pages === true || (urgent?.isEstablished === true && isSustained(volume) && (isImminent || growsInEachCycle(volume)))
   return {
     fullInMs: room / rate,
     bytesPerSecond: rate * 1_000,
     driver,
     topics: driver === 'writes' ? growingTopics(history, rate) : [],
-    pages: urgent !== undefined && hasLasted && (driver !== 'other_files' || isLastResort),
+    pages: urgent !== undefined && hasLasted && (driver !== 'other_files' || (isImminent && freeShare <= lastResort.share)),
   }
 }
 
@@ -114,7 +119,8 @@ function shortTrend(volume: Volume): { rate: number; isEstablished: boolean } | 
     const newest = hasSteps(recent) ? netRate(recent, oneCycle) : current
     return { rate: Math.max(net, newest ?? 0), isEstablished: true }
   }
-  // The window is too short, or begins before an operator made room. Then half of the room must have gone in one run.
+  // If the window is too short, or begins before an operator made room, half of the room must have gone since the last
+  // step.
   const run = sinceLastStep(recent)
   const isEstablished = lasts(run, retentionCycleMs)
   const hasHalved = grossRate(run) * durationOf(run) >= room
@@ -126,6 +132,19 @@ function isSustained(volume: Volume): boolean {
   const { recent } = volume
   const earlier = recent.slice(0, recent.length - lastOf(recent, 2 * minute).length + 1)
   return [lastOf(recent, minute), lastOf(earlier, 2 * minute)].every((part) => fillsInAnHour(volume, grossRate(part)))
+}
+
+/** Whether the last two retention cycles have each left a sawtooth lower. Its writes go on after a burst has ended. */
+function growsInEachCycle(volume: Volume): boolean {
+  const { recent } = volume
+  const earlier = recent.slice(0, recent.length - lastOf(recent, retentionCycleMs).length + 1)
+  if (!hasSteps(lastOf(recent, 2 * retentionCycleMs))) return true
+  return [recent, earlier].every((points) => fillsInAnHour(volume, netRate(points, oneCycle) ?? Infinity))
+}
+
+/** Whether the history is long enough for the absence of a forecast to say anything about the next hour. */
+export function coversAnHour({ recent }: SpaceHistory): boolean {
+  return netRate(recent.map(({ at, free }) => ({ at, level: free })), shortWindow) !== undefined
 }
 
 /** The rate of the shortest long trend that will fill the volume within the time for which it is trusted. */
@@ -162,10 +181,12 @@ function isDrivenByOtherFiles({ recent: samples }: SpaceHistory, { recent }: Vol
 function growingTopics({ topics = [] }: SpaceHistory, diskRate: number): readonly GrowingTopic[] {
   const rateOf = (levels: readonly Point[]): number =>
     hasSteps(levels) ? (netRate(levels, oneCycle) ?? 0) : grossRate(lastOf(levels, 2 * minute))
-  return topics
+  const named = topics
     .map(({ topic, bytes, levels }) => ({ topic, bytes, rate: rateOf(levels) }))
     .filter(({ rate }) => rate >= minTopicShare * diskRate)
     .sort((a, b) => b.rate - a.rate)
     .slice(0, maxTopics)
-    .map(({ topic, bytes, rate }) => ({ topic, bytes, bytesPerSecond: rate * 1_000 }))
+  // Name no topic if the growth is mostly elsewhere, because a step would stop innocent producers.
+  if (named.reduce((sum, { rate }) => sum + rate, 0) <= diskRate / 2) return []
+  return named.map(({ topic, bytes, rate }) => ({ topic, bytes, bytesPerSecond: rate * 1_000 }))
 }

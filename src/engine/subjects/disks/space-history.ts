@@ -38,8 +38,6 @@ export const lowsMs = 26 * 3_600_000
 const lowPeriodMs = 300_000
 const minSampleGapMs = 15_000
 const minTopicGapMs = 50_000
-/** Only the largest topics keep their levels, which bounds the memory. */
-const maxFollowedTopics = 20
 
 export interface SpaceReading extends Omit<SpaceSample, 'copied'> {
   readonly contents: LogDirContents | undefined
@@ -51,30 +49,34 @@ export function nextSpace(before: SpaceHistory, { contents, ...reading }: SpaceR
     const previous = known.get(topic.topic)
     return { topic, previous, copied: before.topics === undefined ? 0 : copiedSince(previous, topic, before.topics) }
   })
-  const copied = (grown ?? []).reduce((sum, each) => sum + each.copied, before.recent.at(-1)?.copied ?? 0)
-  const sample = { ...reading, copied }
+  const last = before.recent.at(-1)
+  // Without the topics of both polls, take the growth for the rest of a known copy.
+  const newlyCopied =
+    grown === undefined || before.topics === undefined
+      ? Math.min(before.bytesToCopy, Math.max(0, (last?.free ?? 0) - reading.free))
+      : grown.reduce((sum, each) => sum + each.copied, 0)
+  const sample = { ...reading, copied: (last?.copied ?? 0) + newlyCopied }
   return {
     recent: appended(before.recent, sample, minSampleGapMs),
     lows: withLow(before.lows, sample),
-    topics: grown?.map(({ topic, previous, copied: bytes }, rank) => {
-      const levels = (previous?.levels ?? []).map(({ at, level }) => ({ at, level: level - bytes }))
-      const point = { at: sample.at, level: -topic.bytes }
-      return { ...topic, levels: rank < maxFollowedTopics ? appended(levels, point, minTopicGapMs) : [] }
+    topics: grown?.map(({ topic, previous: { levels = [] } = {}, copied }) => {
+      const earlier = copied === 0 ? levels : levels.map(({ at, level }) => ({ at, level: level - copied }))
+      return { ...topic, levels: appended(earlier, { at: sample.at, level: -topic.bytes }, minTopicGapMs) }
     }),
-    bytesToCopy: contents?.bytesToCopy ?? 0,
+    bytesToCopy: contents?.bytesToCopy ?? before.bytesToCopy - newlyCopied,
   }
 }
 
 /**
- * How much of a topic's growth in the directory was copied from other replicas. Producers cannot have added more here
- * than to one copy of the whole topic. A topic that was not listed before had at most the size of the last one listed.
+ * How much of a topic's growth in the directory was copied from other replicas: what its replicas lack less than
+ * before. If it has new replicas, or what they lack is not known, all of the growth may have been copied. A topic that
+ * was not listed before had at most the size of the last one listed.
  */
 function copiedSince(before: TopicContents | undefined, now: TopicContents, listed: readonly TopicContents[]): number {
-  if (before === undefined)
-    return Math.max(0, now.bytes - (listed.length < maxListedTopics ? 0 : (listed.at(-1)?.bytes ?? 0)))
-  const mayCopy = now.isCopying || before.isCopying || now.replicas > before.replicas
-  if (!mayCopy || now.oneCopyBytes === undefined || before.oneCopyBytes === undefined) return 0
-  return Math.max(0, now.bytes - before.bytes - Math.max(0, now.oneCopyBytes - before.oneCopyBytes))
+  const unlistedBytes = listed.length < maxListedTopics ? 0 : (listed.at(-1)?.bytes ?? 0)
+  const growth = Math.max(0, now.bytes - (before?.bytes ?? unlistedBytes))
+  if (before?.lackingBytes === undefined || now.lackingBytes === undefined || now.replicas > before.replicas) return growth
+  return Math.min(growth, Math.max(0, before.lackingBytes - now.lackingBytes))
 }
 
 /** Adds the newest sample. It replaces its predecessor if that came too soon after the one before. */

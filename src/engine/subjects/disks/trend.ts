@@ -99,14 +99,14 @@ export interface Recoveries {
   readonly usualRate: number
 }
 
-/** How often the level has recovered from a low point at or below `limit`. One long rise counts once. */
-export function recoveriesFrom(points: readonly Point[], limit: number): Recoveries {
+/** How often the level has recovered from a low point above `floor`, and up to `limit`. One long rise counts once. */
+export function recoveriesFrom(points: readonly Point[], floor: number, limit: number): Recoveries {
   let [count, end] = [0, 0]
   let extreme = { level: Infinity, isFalling: true }
   for (const [i, { level }] of points.entries()) {
     const { isFalling } = extreme
     const hasReversed = isFalling ? level > recoveryFactor * extreme.level : recoveryFactor * level < extreme.level
-    if (hasReversed && isFalling && extreme.level <= limit) [count, end] = [count + 1, i]
+    if (hasReversed && isFalling && extreme.level > floor && extreme.level <= limit) [count, end] = [count + 1, i]
     if (hasReversed) extreme = { level, isFalling: !isFalling }
     else extreme = { level: isFalling ? Math.min(level, extreme.level) : Math.max(level, extreme.level), isFalling }
   }

@@ -3,7 +3,6 @@ import { isAboutToFail, type DiskProblem } from '../../subjects/brokers/disks.ts
 import type { Situation } from '../../situation.ts'
 import { watchedFor } from '../../questions/brokers/free-space.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'
-import { minHistoryMs } from '../../subjects/disks/forecast.ts'
 import type { Detection, FaultSubject } from './fault.ts'
 import { areDisksKnown, isRemovedBroker, ofDisk } from './replicas.ts'
 
@@ -48,7 +47,7 @@ export function isTrendKnown(situation: Situation, subject: FaultSubject): boole
   const [broker, path] = [Number(subject['broker']), subject['log_dir']]
   const paths = reportedLogDirs(situation, broker).filter((each) => path === undefined || each === path)
   const isWatched = (each: string): boolean =>
-    (watchedFor(situation, broker, each)?.recentMs ?? Infinity) >= minHistoryMs.hour
+    watchedFor(situation, broker, each)?.coversAnHour ?? true
   return areDisksKnown(situation, subject) && paths.every(isWatched)
 }
 
@@ -67,6 +66,7 @@ export interface DiskCoverage {
   readonly measured: number
   /** The least time for which one of them has been watched. */
   readonly watchedMs: number
+  readonly coversAnHour: boolean
   /** The brokers that report their directories, but not the free space. */
   readonly withoutFreeSpace: readonly number[]
   /** The brokers that respond without any directory, for lack of an ACL or of the API. */
@@ -84,11 +84,10 @@ export function diskCoverage(situation: Situation): DiskCoverage | undefined {
   const watched = ids.flatMap((id) =>
     (reportOf(id) ?? []).flatMap(({ path, isOnline }) => (isOnline ? (watchedFor(situation, id, path) ?? []) : [])),
   )
-  const leastOf = (key: 'recentMs' | 'allMs'): number =>
-    watched.reduce((least, each) => Math.min(least, each[key]), Infinity)
   return {
     measured: watched.length,
-    watchedMs: leastOf(leastOf('recentMs') < minHistoryMs.hour ? 'recentMs' : 'allMs'),
+    watchedMs: watched.reduce((least, { ms }) => Math.min(least, ms), Infinity),
+    coversAnHour: watched.every(({ coversAnHour }) => coversAnHour),
     withoutFreeSpace: ids.filter((id) => reportOf(id)?.some((each) => each.isOnline && each.usableBytes === undefined)),
     withoutDirectories: ids.filter((id) => reportOf(id)?.length === 0),
     unread: ids.filter((id) => reportOf(id) === undefined),

@@ -33,7 +33,7 @@ function play(shape: Shape, minutes: number, random = new Prng(1)): readonly Pol
     const lacking = moved === undefined ? 0 : moved - (topics['moved'] ?? 0)
     const listed = Object.entries(topics).map(([topic, size]): TopicContents => {
       const whole = topic === 'moved' ? (moved ?? size) : size
-      return { topic, bytes: size * gib, replicas: 1, isCopying: size < whole, oneCopyBytes: whole * gib }
+      return { topic, bytes: size * gib, replicas: 1, lackingBytes: (whole - size) * gib }
     })
     const contents = {
       broker: 1,
@@ -106,6 +106,18 @@ describe('a volume that fills up', () => {
   it('pages again if an operator makes room, but the writer goes on', () => {
     const polls = play((minute) => ({ topics: { audit: minute < 15 ? 400 : 10, debug: 1 + 30 * minute } }), 60)
     expect(noticeOf(polls.slice(23), pages)).toBeGreaterThan(7)
+  })
+
+  it('pages 8 minutes ahead although an operator has made room twice', () => {
+    const polls = play((minute) => ({ topics: { audit: 200, debug: 1 + 20 * (minute < 60 ? minute % 30 : minute - 60) } }), 120)
+    expect(noticeOf(polls.slice(62), pages)).toBeGreaterThan(8)
+  })
+
+  it('names a small topic that floods among many large ones, and none if the growth is spread', () => {
+    const many = (size: number) => Object.fromEntries(Array.from({ length: 25 }, (_, i) => [`large-${i}`, size]))
+    const topicsOf = (shape: Shape) => play(shape, 10).at(-1)?.forecast?.topics.map(({ topic }) => topic)
+    expect(topicsOf((minute) => ({ topics: { ...many(38), debug: 1 + 2 * minute } }))).toEqual(['debug'])
+    expect(topicsOf((minute) => ({ topics: { ...many(30 + 0.4 * minute), orders: 1 + 2.5 * minute } }))).toEqual([])
   })
 
   it('stops paging within 3 minutes after the writer has stopped', () => {
@@ -194,6 +206,11 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
     expect(minutesOf(polls, pages)).toEqual([])
     // The warning's alert waits for 5 minutes.
     expect(minutesOf(polls, warns).length).toBeLessThan(4)
+  })
+
+  it('a burst has ended beside a sawtooth', () => {
+    const shape: Shape = (minute) => ({ topics: { busy: 600 + 6 * tooth(minute, 5, phase), batch: 1 + 100 * ramp(minute, 40, 1) } })
+    expect(minutesOf(play(shape, 2 * hour, random), pages)).toEqual([])
   })
 
   it('a burst has ended shortly after our start', () => {

@@ -49,11 +49,12 @@ it('says what it has checked, and what it has not watched for long enough', () =
   expect(unchecked).toContain('Whether a disk fills within a day: the exporter has watched for only 10 min.')
   expect(riskListOf(new FillingDisks().play(2, steady, [2]).state).unchecked.filter((text) => text.includes('disk')))
     .toMatchInlineSnapshot(`
-    [
-      "The disks of broker 2: there is no current report.",
-      "Whether a disk fills within an hour: the exporter has watched for only 60 s.",
-    ]
-  `)
+      [
+        "The disks of broker 2: there is no current report.",
+        "Whether a disk fills within an hour: a trend needs the last 6 to 12 minutes.",
+        "Whether a disk fills within a day: the exporter has watched for only 60 s.",
+      ]
+    `)
 })
 
 it('names the brokers that do not report their free space', () => {
