@@ -111,7 +111,7 @@ function rejectionText(topics: readonly string[], situation: Situation): readonl
   const tools = toolsDuringFault(situation)
   return [
     withCommand(
-      'If you cannot in time, note the topic\'s max.message.bytes (--describe), then make Kafka reject their records with',
+      "If you cannot in time, note the topic's max.message.bytes (--describe), then make Kafka reject their records with",
       tools.setTopicConfig(topics, rejectsRecords),
     ),
     'The producers then get RecordTooLargeException, and most drop the records.',

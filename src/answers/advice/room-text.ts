@@ -31,11 +31,11 @@ export function fillingText(situation: Situation, disk: DiskProblem): FillingTex
   const ofTotal = totalBytes === undefined ? '' : ` of ${bytesText(totalBytes)}`
   const figures = usableBytes === undefined ? [] : [`Broker ${broker} has ${bytesText(usableBytes)}${ofTotal} free.`]
   if (fullAt === undefined || forecast === undefined)
-    return { clause: `${name} is nearly full`, causes: [], figures: [...figures, ...usageSentences(situation, disk)] }
+    return { clause: `${name} is nearly full`, causes: usageSentences(situation, disk), figures }
   const seconds = Math.round((fullAt - situation.at.wall) / 1_000)
   const when = seconds < 60 ? 'within a minute' : `in about ${durationText(Math.max(120, seconds))}`
-  const usage = forecast.topics.length === 0 ? usageSentences(situation, disk) : []
-  return { clause: `${name} will be full ${when}`, causes: [growthSentence(forecast)], figures: [...figures, ...usage] }
+  const usage = forecast.driver === 'writes' && forecast.topics.length === 0 ? usageSentences(situation, disk) : []
+  return { clause: `${name} will be full ${when}`, causes: [growthSentence(forecast), ...usage], figures }
 }
 
 function growthSentence({ driver, topics, bytesPerSecond }: DiskForecast): string {

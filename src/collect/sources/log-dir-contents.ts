@@ -41,20 +41,27 @@ export class ContentSums {
           const size = replicas.bytes[i] ?? 0
           const isFuture = partition < 0
           const row = findRow(layout, topic, isFuture ? -1 - partition : partition)
-          if (row >= 0 && (isFuture || (!listHas(isr, row, broker) && listHas(assigned, row, broker)))) copies.push([row, size])
+          if (row >= 0 && (isFuture || (!listHas(isr, row, broker) && listHas(assigned, row, broker))))
+            copies.push([row, size])
           bytes += size
         }
         if (bytes > 0 || copies.length > 0) topics.push({ topic: topic.name, bytes, replicas: end - first, copies })
       }
       const copies = topics.flatMap((topic) => topic.copies)
-      this.#drafts.push({ broker, path, copies, largest: topics.sort((a, b) => b.bytes - a.bytes).slice(0, maxListedTopics) })
+      this.#drafts.push({
+        broker,
+        path,
+        copies,
+        largest: topics.sort((a, b) => b.bytes - a.bytes).slice(0, maxListedTopics),
+      })
     }
   }
 
   /** `sizes` must be those of the same poll. */
   finish({ partitionBytes }: Sizes): readonly LogDirContents[] {
     // NaN for a partition without a reported size.
-    const lackOf = ([row, bytes]: readonly [number, number]): number => Math.max(0, (partitionBytes[row] ?? Number.NaN) - bytes)
+    const lackOf = ([row, bytes]: readonly [number, number]): number =>
+      Math.max(0, (partitionBytes[row] ?? Number.NaN) - bytes)
     return this.#drafts.map(({ broker, path, largest, copies }) => ({
       broker,
       path,

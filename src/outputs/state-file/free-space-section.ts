@@ -17,7 +17,15 @@ const maxVolumes = 500
 const samples = z.array(z.tuple([z.number(), z.number().nonnegative(), z.number()])).max(100)
 
 const saved = z
-  .array(z.object({ broker: z.int(), path: z.string(), totalBytes: z.number().nonnegative(), lows: samples, recent: samples }))
+  .array(
+    z.object({
+      broker: z.int(),
+      path: z.string(),
+      totalBytes: z.number().nonnegative(),
+      lows: samples,
+      recent: samples,
+    }),
+  )
   .max(maxVolumes)
 
 function thinned(all: readonly SpaceSample[], ms: number): readonly SpaceSample[] {
@@ -35,7 +43,11 @@ export function freeSpaceSection(store: Store, clock: Clock): Section {
         .slice(0, maxVolumes)
         .map(({ broker, newest: { path }, totalBytes = 0, space: { recent, lows }, forecast }) => {
           const copied = recent.at(-1)?.copied ?? 0
-          const rowOf = (sample: SpaceSample) => [Math.round(wall - mono + sample.at), sample.free, copied - sample.copied]
+          const rowOf = (sample: SpaceSample) => [
+            Math.round(wall - mono + sample.at),
+            sample.free,
+            copied - sample.copied,
+          ]
           const newest = forecast === undefined ? [] : thinned(recent, recentPeriodMs)
           return { broker, path, totalBytes, lows: thinned(lows, periodMs).map(rowOf), recent: newest.map(rowOf) }
         })
@@ -49,9 +61,11 @@ export function freeSpaceSection(store: Store, clock: Clock): Section {
         rows
           .filter(([at]) => at <= wall && wall - at <= lowsMs)
           .map(([at, free, copiedSince]) => ({ at: mono - wall + at, free, copied: -copiedSince }))
-      const restored = (saved.safeParse(freeSpace).data ?? []).map(
-        ({ lows, recent, ...volume }): RestoredSpace => ({ ...volume, lows: samplesOf(lows), recent: samplesOf(recent) }),
-      )
+      const restored = (saved.safeParse(freeSpace).data ?? []).map(({ lows, recent, ...volume }): RestoredSpace => ({
+        ...volume,
+        lows: samplesOf(lows),
+        recent: samplesOf(recent),
+      }))
       store.restoreHistory({ disks: { ...store.state.history.disks, restored } })
     },
   }

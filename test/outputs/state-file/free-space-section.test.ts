@@ -41,6 +41,6 @@ it.each([
 it('lets an alert from before the restart resolve only once the trend is known again', () => {
   const subject = { broker: '1', log_dir: '/data' }
   const scene = new FillingDisks().play(3, steady)
-  expect(isTrendKnown(scene.state, subject)).toBe(false)
-  expect(isTrendKnown(scene.play(4, steady).state, subject)).toBe(true)
+  expect(isTrendKnown(scene.state, subject, true)).toBe(false)
+  expect(isTrendKnown(scene.play(4, steady).state, subject, true)).toBe(true)
 })

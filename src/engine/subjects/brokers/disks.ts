@@ -207,7 +207,10 @@ export function judgeDisks(
     if (state === undefined) continue
     // A missing report does not end a forecast for the next hour. It stays until its time is well past.
     const staysFailing = ({ newest, forecast }: Directory): boolean =>
-      newest.isOnline && forecast !== undefined && isWithinTheHour(forecast) && now.mono - at.mono <= forecast.fullInMs + maxReportAgeMs
+      newest.isOnline &&
+      forecast !== undefined &&
+      isWithinTheHour(forecast) &&
+      now.mono - at.mono <= forecast.fullInMs + maxReportAgeMs
     const current = state === 'down' || isFresh ? directories : directories.filter(staysFailing)
     const { dirErrors = [] } = lifecycles?.get(lifecycleKey({ kind: 'broker', id: String(broker) })) ?? {}
     const problems = current.flatMap((directory): readonly DiskProblem[] => {

@@ -98,13 +98,16 @@ export function forecastOf(
   const rate = urgent?.rate ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
   if (rate === undefined) return undefined
   const driver = !fits ? 'copying' : isDrivenByOtherFiles(history, volume) ? 'other_files' : 'writes'
-  const hasLasted = before?.pages === true || (urgent?.isEstablished === true && isSustained(volume) && (isImminent || growsInEachCycle(volume)))
+  const hasLasted =
+    before?.pages === true ||
+    (urgent?.isEstablished === true && isSustained(volume) && (isImminent || growsInEachCycle(volume)))
   return {
     fullInMs: room / rate,
     bytesPerSecond: rate * 1_000,
     driver,
     topics: driver === 'writes' ? growingTopics(history, rate) : [],
-    pages: urgent !== undefined && hasLasted && (driver !== 'other_files' || (isImminent && freeShare <= lastResort.share)),
+    pages:
+      urgent !== undefined && hasLasted && (driver !== 'other_files' || (isImminent && freeShare <= lastResort.share)),
   }
 }
 
@@ -144,7 +147,12 @@ function growsInEachCycle(volume: Volume): boolean {
 
 /** Whether the history is long enough for the absence of a forecast to say anything about the next hour. */
 export function coversAnHour({ recent }: SpaceHistory): boolean {
-  return netRate(recent.map(({ at, free }) => ({ at, level: free })), shortWindow) !== undefined
+  return (
+    netRate(
+      recent.map(({ at, free }) => ({ at, level: free })),
+      shortWindow,
+    ) !== undefined
+  )
 }
 
 /** The rate of the shortest long trend that will fill the volume within the time for which it is trusted. */

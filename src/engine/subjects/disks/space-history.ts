@@ -75,7 +75,8 @@ export function nextSpace(before: SpaceHistory, { contents, ...reading }: SpaceR
 function copiedSince(before: TopicContents | undefined, now: TopicContents, listed: readonly TopicContents[]): number {
   const unlistedBytes = listed.length < maxListedTopics ? 0 : (listed.at(-1)?.bytes ?? 0)
   const growth = Math.max(0, now.bytes - (before?.bytes ?? unlistedBytes))
-  if (before?.lackingBytes === undefined || now.lackingBytes === undefined || now.replicas > before.replicas) return growth
+  if (before?.lackingBytes === undefined || now.lackingBytes === undefined || now.replicas > before.replicas)
+    return growth
   return Math.min(growth, Math.max(0, before.lackingBytes - now.lackingBytes))
 }
 

@@ -42,23 +42,22 @@ export function diskAlmostFull(situation: Situation): readonly Detection<DiskPro
  * Whether the absence of a forecast shows that a disk is not filling up. After the exporter's start it does not, and an
  * alert from before must keep firing.
  */
-export function isTrendKnown(situation: Situation, subject: FaultSubject): boolean {
+export function isTrendKnown(situation: Situation, subject: FaultSubject, isInherited: boolean): boolean {
   if (isRemovedBroker(situation, subject)) return true
   const [broker, path] = [Number(subject['broker']), subject['log_dir']]
   const paths = reportedLogDirs(situation, broker).filter((each) => path === undefined || each === path)
-  const isWatched = (each: string): boolean =>
-    watchedFor(situation, broker, each)?.coversAnHour ?? true
-  return areDisksKnown(situation, subject) && paths.every(isWatched)
+  const isWatched = (each: string): boolean => watchedFor(situation, broker, each)?.coversAnHour ?? true
+  return areDisksKnown(situation, subject) && (!isInherited || paths.every(isWatched))
 }
 
 /**
  * Whether the disk is known to have no problem at all. It is not enough that it has stopped filling, because that also
  * happens when Kafka takes it offline.
  */
-export function isDiskHealthy(situation: Situation, subject: FaultSubject): boolean {
+export function isDiskHealthy(situation: Situation, subject: FaultSubject, isInherited: boolean): boolean {
   const isSubject = ({ broker, path }: DiskProblem): boolean =>
     String(broker) === subject['broker'] && path === subject['log_dir']
-  return isTrendKnown(situation, subject) && !situation.judgement.disks.some(isSubject)
+  return isTrendKnown(situation, subject, isInherited) && !situation.judgement.disks.some(isSubject)
 }
 
 export interface DiskCoverage {

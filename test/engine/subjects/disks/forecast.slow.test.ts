@@ -109,13 +109,19 @@ describe('a volume that fills up', () => {
   })
 
   it('pages 8 minutes ahead although an operator has made room twice', () => {
-    const polls = play((minute) => ({ topics: { audit: 200, debug: 1 + 20 * (minute < 60 ? minute % 30 : minute - 60) } }), 120)
+    const polls = play(
+      (minute) => ({ topics: { audit: 200, debug: 1 + 20 * (minute < 60 ? minute % 30 : minute - 60) } }),
+      120,
+    )
     expect(noticeOf(polls.slice(62), pages)).toBeGreaterThan(8)
   })
 
   it('names a small topic that floods among many large ones, and none if the growth is spread', () => {
     const many = (size: number) => Object.fromEntries(Array.from({ length: 25 }, (_, i) => [`large-${i}`, size]))
-    const topicsOf = (shape: Shape) => play(shape, 10).at(-1)?.forecast?.topics.map(({ topic }) => topic)
+    const topicsOf = (shape: Shape) =>
+      play(shape, 10)
+        .at(-1)
+        ?.forecast?.topics.map(({ topic }) => topic)
     expect(topicsOf((minute) => ({ topics: { ...many(38), debug: 1 + 2 * minute } }))).toEqual(['debug'])
     expect(topicsOf((minute) => ({ topics: { ...many(30 + 0.4 * minute), orders: 1 + 2.5 * minute } }))).toEqual([])
   })
@@ -209,7 +215,9 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
   })
 
   it('a burst has ended beside a sawtooth', () => {
-    const shape: Shape = (minute) => ({ topics: { busy: 600 + 6 * tooth(minute, 5, phase), batch: 1 + 100 * ramp(minute, 40, 1) } })
+    const shape: Shape = (minute) => ({
+      topics: { busy: 600 + 6 * tooth(minute, 5, phase), batch: 1 + 100 * ramp(minute, 40, 1) },
+    })
     expect(minutesOf(play(shape, 2 * hour, random), pages)).toEqual([])
   })
 
