@@ -8,7 +8,7 @@ import { groupHref, topicHref } from './links.ts'
 const word = /([\w.-]*\w)/
 /** No English word looks like this: it has a letter, and also a digit, a dot, a hyphen or an underscore. */
 const unlikeEnglish = /^(?=.*[a-z]).*[\d._-]/i
-const beforeTopic = /\b(?:topics?|(?:partitions?|records?) (?:of|in)) $/i
+const beforeTopic = /\b(?:topics?|(?:partitions?|records?) (?:of|in)|\d+ of) $/i
 const beforeGroup = /\bgroups? $/i
 /** Enough for the longest of the words before a name. */
 const maxCueLength = 20
@@ -38,7 +38,7 @@ function hrefOf(name: string, before: string, { root, names }: Links): string | 
   if (beforeGroup.test(before) && names.isGroup(name)) return groupHref(name, root)
   const isName = unlikeEnglish.test(name)
   const ofPartition = /^(.+)-\d+$/.exec(name)?.[1]
-  const whole = isName || beforeTopic.test(before) ? name : undefined
+  const whole = isName || (beforeTopic.test(before) && !/^\d+$/.test(name)) ? name : undefined
   // `orders-2` can be a topic, or a partition of `orders`.
   const candidates = /\bpartitions? $/i.test(before) ? [ofPartition, whole] : [whole, isName ? ofPartition : undefined]
   const topic = candidates.find((each) => each !== undefined && names.isTopic(each))

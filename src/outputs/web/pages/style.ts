@@ -66,7 +66,7 @@ const frame = `
 .bar a:focus-visible { outline-color: var(--on-bar); outline-offset: -2px }
 #search { display: flex; flex: 1 1 11rem; max-width: 19rem; margin: .3rem 0 .3rem auto }
 #search :is(input, button) { height: 1.85rem; padding: 0 .6rem; border: 1px solid #7b828c; background: #33383f; color: var(--on-bar); font: inherit; font-size: .88rem }
-#search input { flex: 1; width: 0; border-radius: 6px 0 0 6px; appearance: none }
+#search input { flex: 1; width: 0; border-radius: 6px 0 0 6px; appearance: none; text-overflow: ellipsis }
 #search input::placeholder { color: #c4c9d1; opacity: 1 }
 #search button { border-left: 0; border-radius: 0 6px 6px 0; cursor: pointer }
 #search :focus-visible { outline-color: var(--on-bar); outline-offset: -2px }

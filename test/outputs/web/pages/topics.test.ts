@@ -285,6 +285,7 @@ describe('a link', () => {
     ['3 partitions of orders have no leader.', ['orders']],
     ['Partition orders-2 has only one replica.', ['orders']],
     ['Partition orders-1 is offline, but topic orders-1 is not.', ['orders', 'orders-1']],
+    ['3 partitions without a leader (2 of orders, 1 of pay.ments), 1 of 2 brokers', ['orders', 'pay.ments']],
     ['No member reads pay.ments.', ['pay.ments']],
     ['Group billing and order-mailer are stalled.', ['billing', 'order-mailer']],
     ['Broker 2 takes no writes, and billing is a word.', []],

@@ -12,6 +12,7 @@ export const topicCss = `${tableCss}${replicaCss}
 .topic { max-width: 80rem }
 .lasted { display: inline-block; font-size: .85rem }
 .data strong + .quiet { margin-left: .3rem }
+.data + .data { margin-top: .8rem }
 .data th .quiet { font-weight: 400 }
 .answer { border-left: 7px solid var(--state) }
 .answer.critical { background: var(--critical-soft) }
