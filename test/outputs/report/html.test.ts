@@ -74,7 +74,9 @@ describe('the pages', () => {
     const page = 'incidents/20261226-031204'
     const fromList = linksOf(incidentListView([totalOutage()], sampleNow), 'incidents')
     expect(fromList).toEqual([`/kafka/${page}`, `/kafka/${page}`, '/kafka/api/v1/incidents'])
-    expect(linksOf(incidentView(totalOutage(), sampleNow), page)).toEqual([`/kafka/${page}.md`, '/kafka/incidents'])
+    expect(new Set(linksOf(incidentView(totalOutage(), sampleNow), page))).toEqual(
+      new Set([`/kafka/${page}.md`, '/kafka/incidents', '/kafka/topics', '/kafka/groups']),
+    )
   })
 
   it('lead to the incidents that the first page leaves out', () => {

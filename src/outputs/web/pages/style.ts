@@ -49,7 +49,10 @@ const components = `
 .unseen { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); white-space: nowrap }
 `
 
-/** On a phone the search field has type of 16 px, because Safari zooms in on a field with smaller type. */
+/**
+ * On a phone the search field shares a line with the last links, so that the verdict stays high on the screen. Its type
+ * has 16 px, because Safari zooms in on a field with smaller type.
+ */
 const frame = `
 #header { position: sticky; top: 0; z-index: 1 }
 .bar { display: flex; flex-wrap: wrap; align-items: baseline; column-gap: 1.5rem; padding: 0 max(1.5rem, 50% - 48.5rem); background: var(--bar); color: var(--on-bar) }
@@ -84,10 +87,12 @@ footer nav a { display: inline-block; margin-right: 1rem; padding: .25rem 0 }
   #stale { position: sticky; top: 0; z-index: 1 }
   .bar { padding: 0 .75rem; column-gap: .5rem }
   .bar .cluster { padding-bottom: 0 }
-  .bar nav { order: 1; width: 100%; column-gap: .85rem; font-size: .88rem }
+  .bar::before { content: ""; order: 1; flex-basis: 100% }
+  .bar nav { display: contents; font-size: .88rem }
+  .bar nav a { order: 1; margin-right: .25rem }
   .bar a { padding: .3rem 0 .1rem }
   .now { margin-left: auto }
-  #search { order: 2; flex-basis: 100%; max-width: none; margin: .15rem 0 .45rem }
+  #search { order: 2; flex-basis: 9rem; max-width: none; margin: .15rem 0 .25rem }
   #search input { font-size: 16px }
 }
 `
