@@ -22,7 +22,7 @@ import { browserPages } from './pages/pages.ts'
 import { reloadPage, withFailedReload } from './api/reload.ts'
 import { riskListOf } from './api/risks.ts'
 import { scrapeHandler } from './api/scrape.ts'
-import { topicHandler, topicListJson } from './api/topics.ts'
+import { topicHandler, topicIn, topicListJson } from './api/topics.ts'
 
 /** If `--web.telemetry-path` collides with another path, the metrics win. */
 export function clusterPages(deps: WebDeps): readonly Page[] {
@@ -63,7 +63,7 @@ function readiness(deps: WebDeps): RequestHandler {
 
 function incidents(deps: WebDeps): RequestHandler {
   return (request, response) => {
-    const topic = queryOf(request).get('topic') || undefined
+    const topic = topicIn(queryOf(request))
     const list = deps.atOneInstant(() => {
       const all = deps.incidents()
       const listed = topic === undefined ? all : incidentsOfTopic(all, topic).map(({ incident }) => incident)

@@ -116,6 +116,6 @@ describe('the search', () => {
     expect(await page.locator('#answer dd').first().innerText()).toBe('no')
     await page.getByRole('searchbox').fill('kafka1')
     await follow(page, () => page.keyboard.press('Enter'))
-    expect([new URL(page.url()).pathname, repeatedErrors]).toEqual(['/kafka/clusters/us/search', []])
+    expect([page.url(), repeatedErrors]).toEqual([expect.stringContaining('/kafka/clusters/us/search?q=kafka1'), []])
   })
 })

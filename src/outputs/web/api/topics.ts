@@ -49,6 +49,12 @@ export interface TopicIncidentJson extends Pick<TopicIncident, 'isCertain' | 'ha
   readonly isLowerBound: boolean
 }
 
+/** The topic that a query names. An empty field of a form names none. */
+export function topicIn(query: URLSearchParams): string | undefined {
+  const name = query.get('topic') ?? ''
+  return name === '' ? undefined : name
+}
+
 const iso = (ms: number): string => new Date(ms).toISOString()
 
 /** Call within `atOneInstant`. `query` names the topic, and the pages of its partitions and groups. */

@@ -11,7 +11,7 @@ import { incidentList, incidentStrip, stripDays } from '../../report/history.ts'
 import { incidentHtml } from '../../report/html.ts'
 import { topicImpactText } from '../../report/topic-impact-text.ts'
 import { incidentsOfTopic } from '../../report/topic-incidents.ts'
-import { topicIncidentJson } from '../api/topics.ts'
+import { topicIn, topicIncidentJson } from '../api/topics.ts'
 import { availabilityHref } from './availability.ts'
 import { copyButton } from './copy.ts'
 import { groupHref, topicHref, topicLink } from './links.ts'
@@ -34,7 +34,7 @@ export function incidentListView(
   availability?: Availability,
   query = new URLSearchParams(),
 ): Html {
-  const topic = query.get('topic') || undefined
+  const topic = topicIn(query)
   const ofTopic = topic === undefined ? undefined : incidentsOfTopic(all, topic)
   const incidents = ofTopic?.map(({ incident }) => incident) ?? all
   const impacts = new Map(ofTopic?.map((each) => [each.incident, topicImpactText(topicIncidentJson(each))]))

@@ -5,6 +5,7 @@ import { usualListedTopics } from '../../../answers/incidents/availability-query
 import { incidentMarkdown } from '../../report/markdown.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
 import { knownNames } from '../../../answers/topics/search.ts'
+import { topicIn } from '../api/topics.ts'
 import type { WebDeps } from '../contract.ts'
 import { availabilityView } from './availability.ts'
 import { exporterView } from './exporter-view.ts'
@@ -33,7 +34,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
         deps.incidents(),
         deps.now(),
         deps.recordedSince(),
-        deps.availability(query.get('topic') || undefined, { limit: usualListedTopics }),
+        deps.availability(topicIn(query), { limit: usualListedTopics }),
         query,
       ),
     })),
