@@ -75,7 +75,7 @@ export const forecastWordings: { readonly [Kind in ForecastKind]: ForecastWordin
     coverage: ({ compared, uncompared, followsLogs }) => ({
       checked: [
         compared > 0 &&
-          `Compaction of ${count(compared, 'topic')}, by the sizes of the replicas. A stop takes an hour to show.`,
+          `Compaction of ${count(compared, 'topic')}, by the sizes of the replicas. A stop takes at least an hour to show.`,
         followsLogs && 'Errors of the log cleaner, if the followed logs include both log-cleaner.log and server.log.',
       ],
       unchecked: [

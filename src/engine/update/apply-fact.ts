@@ -166,7 +166,7 @@ function applyOnce(
       unresponsiveFollowers: writeUpdate.unresponsiveFollowers,
       commitProofs: writeUpdate.commitProofs,
       canary: writeUpdate.canary,
-      compaction: nextCompaction(before.compaction, view, arrived, now.mono),
+      compaction: nextCompaction(before.compaction, view, before.lives, arrived, now.mono),
       producerIds: nextProducerIds(before.producerIds, view, [before.brokerStates, brokerUpdate.brokerStates], now),
       topicActivity:
         arrived === 'offsets' && view.offsets !== undefined

@@ -23,6 +23,7 @@ const oversized = objectOf<Oversized>({
   peerBytes: amount,
   watchedMs: amount,
   grownBytes: amount,
+  isOverdue: z.boolean(),
 })
 
 const saved = z.object({

@@ -195,9 +195,6 @@ const background: RuleTable = {
   kafka_cleaner_died: disk.major('A log cleaner thread died. If it was the only one, compaction has stopped.', [
     '[kafka-log-cleaner-thread-…] Error due to\n…',
   ]),
-  kafka_cleaner_stopping: replication.info('The log cleaner is stopping, for a shutdown or a change of its configs.', [
-    'Shutting down the log cleaner.',
-  ]),
   kafka_cleaner_starting: replication.info('The log cleaner is starting.', ['Starting the log cleaner']),
   kafka_producer_id_block: controller.info('A broker took the next 1,000 producer ids from ZooKeeper.', [
     'Acquired new producerId block …<:blockStartProducerId:|producerIdStart=|firstProducerId=><count>',

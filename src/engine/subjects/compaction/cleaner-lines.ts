@@ -1,7 +1,4 @@
-/**
- * Reads from the followed logs what the log cleaner has given up. Kafka logs that once, and it lasts until the broker
- * restarts, so a later start in the same file ends it.
- */
+/** Reads from the followed logs what the log cleaner has given up, and the later starts. Kafka logs each failure once. */
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { TopicPartition } from './replica-sizes.ts'
@@ -23,15 +20,8 @@ export interface CleanerLog {
   readonly brokerStarts: ReadonlyMap<string, number>
 }
 
-/**
- * A dynamic change of a log.cleaner config stops and starts the threads within this time, which no restart of a broker
- * can. Uncleanable partitions stay marked in that case.
- */
-const maxReconfigurationMs = 1_000
-
 export const cleanerLogOf = memoize((events: readonly LogEvent[]): CleanerLog => {
   const failures: CleanerLog['failures'][number][] = []
-  const stops = new Map<string, number>()
   const threadStarts = new Map<string, number>()
   const brokerStarts = new Map<string, number>()
   for (const event of events) {
@@ -40,11 +30,8 @@ export const cleanerLogOf = memoize((events: readonly LogEvent[]): CleanerLog =>
     if (event.event === 'kafka_cleaner_died') failures.push({ file, at, event })
     else if (event.event === 'kafka_partition_uncleanable')
       failures.push({ file, at, event, partition: parsePartition(fields.partition ?? '') })
-    else if (event.event === 'kafka_cleaner_stopping') stops.set(file, at)
-    else if (event.event === 'kafka_cleaner_starting' || event.event === 'kafka_starting') {
-      threadStarts.set(file, at)
-      if (at - (stops.get(file) ?? -Infinity) > maxReconfigurationMs) brokerStarts.set(file, at)
-    }
+    else if (event.event === 'kafka_cleaner_starting') threadStarts.set(file, at)
+    else if (event.event === 'kafka_starting') brokerStarts.set(file, at)
   }
   return { failures, threadStarts, brokerStarts }
 })
@@ -55,6 +42,20 @@ function parsePartition(text: string): TopicPartition {
   return { topic: text.slice(0, dash), partition: Number(text.slice(dash + 1)) }
 }
 
-export function isEndedByStart({ file, at, partition }: CleanerLine, log: CleanerLog): boolean {
-  return ((partition === undefined ? log.threadStarts : log.brokerStarts).get(file) ?? -Infinity) > at
+/** Whether `other` is the file of the cleaner's line, or lies beside it in the directory of one broker's logs. */
+export function isOfSameBroker(file: string, other: string): boolean {
+  const directory = /^(.*\/)log-cleaner\.log$/.exec(file)?.[1]
+  return other === file || other.slice(0, other.lastIndexOf('/') + 1) === directory
+}
+
+/**
+ * Whether the cleaner has started since the line. That revives a dead thread. But it also follows a dynamic change of a
+ * log.cleaner config, after which a partition stays uncleanable.
+ */
+export function hasCleanerStarted({ file, at }: CleanerLine, log: CleanerLog): boolean {
+  return (log.threadStarts.get(file) ?? -Infinity) > at
+}
+
+export function hasBrokerStarted({ file, at }: CleanerLine, log: CleanerLog): boolean {
+  return [...log.brokerStarts].some(([other, startedAt]) => startedAt > at && isOfSameBroker(file, other))
 }

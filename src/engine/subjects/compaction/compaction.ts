@@ -4,16 +4,19 @@
  *
  * | the fact                                      | ends a logged failure | ends an oversized replica |
  * | --------------------------------------------- | --------------------- | ------------------------- |
- * | the same log shows a later start              | unless oversized      | no                        |
+ * | the broker has restarted                      | unless oversized      | no                        |
  * | the replica has shrunk                        | yes                   | yes                       |
  * | the broker no longer has the replica          | yes                   | yes                       |
  * | the topic's cleanup.policy has lost `compact` | yes                   | yes                       |
  */
 import type { ReplicaSizes } from '../../../model/facts/disks.ts'
 import type { Logs } from '../../../model/facts/logs.ts'
-import type { Partitions } from '../../../model/facts/topology.ts'
+import { offsetsTopic } from '../../../model/facts/groups.ts'
+import { topicsByName, type Topology } from '../../../model/facts/topology.ts'
+import { transactionTopic } from '../../../model/facts/transactions.ts'
 import type { FactName, Observed, View } from '../../../model/view.ts'
-import { cleanerLogOf, isEndedByStart, type CleanerLine } from './cleaner-lines.ts'
+import { lifecycleKey, type ServerLifecycles } from '../server-lifecycle/lifecycle.ts'
+import { cleanerLogOf, hasBrokerStarted, hasCleanerStarted, type CleanerLine } from './cleaner-lines.ts'
 import { writersOf } from './line-writers.ts'
 import { nextOversized, replicaKey, type Oversized } from './oversized.ts'
 import { brokersOf, hasCompacted, type TopicPartition } from './replica-sizes.ts'
@@ -33,7 +36,10 @@ export interface CleanerFailure extends CleanerLine {
 
 export interface CompactionHistory {
   readonly failures: readonly CleanerFailure[]
-  /** The lines that were read. A sidecar delivers them again after the exporter's restart, when they may be outdated. */
+  /**
+   * The lines that were read. A sidecar delivers them again after the exporter's restart. They are then ignored, because
+   * their failures may have ended.
+   */
   readonly readLines: readonly string[]
   readonly oversized: readonly Oversized[]
   readonly lastSizes?: Observed<ReplicaSizes> | undefined
@@ -46,54 +52,62 @@ type Facts = Pick<View, 'topology' | 'configs' | 'disks' | 'logs' | 'knownBroker
 export function nextCompaction(
   before: CompactionHistory,
   facts: Facts,
+  lives: ServerLifecycles,
   arrived: FactName,
   now: number,
 ): CompactionHistory {
-  const partitions = facts.topology?.value.partitions
+  const topology = facts.topology?.value
   // A broker that has just started can list no topics, which does not show that they were deleted.
-  if (partitions === undefined || partitions.layout.topics.length === 0) return before
+  if (topology === undefined || topology.partitions.layout.topics.length === 0) return before
   if (arrived === 'disks') return afterSizes(before, facts)
   if (arrived !== 'logs' && arrived !== 'topology') return before
-  const logs = facts.logs?.value
-  return withoutRemoved(
-    logs === undefined ? before : afterLines(before, logs, partitions, facts, now),
-    partitions,
-    facts,
-  )
+  const read = facts.logs === undefined ? before : withNewLines(before, facts.logs.value, facts, now)
+  if (read.failures.length + read.oversized.length === 0) return read
+  return withoutRemoved(withoutRestarted(read, facts.logs?.value, lives), topology, facts)
 }
 
 const lineKey = ({ file, at, partition }: CleanerLine): string =>
   `${file} ${at} ${partition?.topic ?? ''}-${partition?.partition ?? ''}`
 
-function afterLines(
-  before: CompactionHistory,
-  logs: Logs,
-  partitions: Partitions,
-  facts: Facts,
-  now: number,
-): CompactionHistory {
+/** A line that is read after a later start of the cleaner is from the past, and has probably ended. It is ignored. */
+function withNewLines(before: CompactionHistory, logs: Logs, facts: Facts, now: number): CompactionHistory {
   const log = cleanerLogOf(logs.newest)
-  if (log.failures.length + before.failures.length === 0) return before
+  if (log.failures.length === 0) return before
   const read = new Set(before.readLines)
   const lines = log.failures.slice(-maxFailures).filter((line) => !read.has(lineKey(line)))
-  const added = lines.map(({ event, ...line }): CleanerFailure => {
-    const candidates = line.partition ? brokersOf(partitions, line.partition) : [...facts.knownBrokers.keys()]
-    return { ...line, brokers: writersOf(event, candidates, logs, facts), readAt: now }
-  })
-  // A restart repairs no segment, and a busy cleaner may need long to fail again. So a replica that is too large stays.
-  const oversized = new Set(before.oversized.map(replicaKey))
-  const isTooLarge = ({ partition, brokers }: CleanerFailure): boolean =>
-    partition !== undefined && brokers.some((broker) => oversized.has(replicaKey({ ...partition, broker })))
-  const failures = [
-    ...before.failures.filter((failure) => !isEndedByStart(failure, log) || isTooLarge(failure)),
-    ...added.filter((failure) => !isEndedByStart(failure, log)),
-  ]
-  if (added.length === 0 && failures.length === before.failures.length) return before
+  if (lines.length === 0) return before
+  const added = lines
+    .filter((line) => !hasCleanerStarted(line, log) && !hasBrokerStarted(line, log))
+    .map(({ event, ...line }): CleanerFailure => ({ ...line, brokers: writersOf(event, logs, facts), readAt: now }))
   return {
     ...before,
-    failures: failures.slice(-maxFailures),
+    failures: [...before.failures, ...added].slice(-maxFailures),
     readLines: [...before.readLines, ...lines.map(lineKey)].slice(-maxFailures),
   }
+}
+
+/**
+ * Drops the failures of brokers that have restarted. A replica that is too large stays, because a restart repairs no
+ * segment, and a busy cleaner may need long to fail again.
+ */
+function withoutRestarted(
+  before: CompactionHistory,
+  logs: Logs | undefined,
+  lives: ServerLifecycles,
+): CompactionHistory {
+  const log = logs && cleanerLogOf(logs.newest)
+  const oversized = new Set(before.oversized.map(replicaKey))
+  const failures = before.failures.flatMap((failure) => {
+    const { partition, readAt = -Infinity } = failure
+    const isLogged = log && (hasBrokerStarted(failure, log) || (!partition && hasCleanerStarted(failure, log)))
+    const hasRestarted = (id: number): boolean =>
+      isLogged === true ||
+      (lives.get(lifecycleKey({ kind: 'broker', id: String(id) }))?.returnedAt ?? -Infinity) > readAt
+    const isTooLarge = (broker: number): boolean =>
+      partition !== undefined && oversized.has(replicaKey({ ...partition, broker }))
+    return narrowed(failure, (id) => !hasRestarted(id) || isTooLarge(id))
+  })
+  return { ...before, failures: sameOr(before.failures, failures) }
 }
 
 function afterSizes(before: CompactionHistory, { disks, configs, service }: Facts): CompactionHistory {
@@ -115,12 +129,10 @@ function afterSizes(before: CompactionHistory, { disks, configs, service }: Fact
   }
 }
 
-/** Drops what is about a replica that no longer exists, or a topic that is no longer compacted. An ACL only hides a topic. */
-function withoutRemoved(before: CompactionHistory, partitions: Partitions, facts: Facts): CompactionHistory {
-  if (before.failures.length + before.oversized.length === 0) return before
-  const hasReplica = (partition: TopicPartition, broker: number): boolean =>
-    brokersOf(partitions, partition).includes(broker) ||
-    facts.topology?.value.deniedTopics.includes(partition.topic) === true
+/** Drops what is about a replica that no longer exists, or about a topic that is no longer compacted. */
+function withoutRemoved(before: CompactionHistory, topology: Topology, facts: Facts): CompactionHistory {
+  const hasReplica = (partition: TopicPartition, broker: number, wasSeen: boolean): boolean =>
+    brokersOf(topology.partitions, partition).includes(broker) || mayBeHidden(topology, partition.topic, wasSeen)
   const isCompacted = (topic: string): boolean | undefined => {
     const config = facts.configs?.value.topics.get(topic)
     return config === undefined ? undefined : config.isCompacted === true
@@ -130,12 +142,19 @@ function withoutRemoved(before: CompactionHistory, partitions: Partitions, facts
     if (partition === undefined) return narrowed(failure, (id) => facts.knownBrokers.has(id))
     if (wasCompacted && isCompacted(partition.topic) === false) return []
     const seen = !wasCompacted && isCompacted(partition.topic) === true ? { ...failure, wasCompacted: true } : failure
-    return narrowed(seen, (id) => hasReplica(partition, id))
+    return narrowed(seen, (id) => hasReplica(partition, id, wasCompacted))
   })
   const oversized = before.oversized.filter(
-    (replica) => isCompacted(replica.topic) !== false && hasReplica(replica, replica.broker),
+    (replica) => isCompacted(replica.topic) !== false && hasReplica(replica, replica.broker, true),
   )
   return { ...before, failures: sameOr(before.failures, failures), oversized: sameOr(before.oversized, oversized) }
+}
+
+/** Whether ACLs, and not a deletion, may be why the metadata omits the topic. Kafka never deletes its internal topics. */
+function mayBeHidden({ partitions, deniedTopics }: Topology, topic: string, wasSeen: boolean): boolean {
+  if (topicsByName(partitions.layout).has(topic)) return false
+  if (topic === offsetsTopic || topic === transactionTopic) return true
+  return wasSeen ? deniedTopics.includes(topic) : deniedTopics.length > 0
 }
 
 /** The failure with those of its brokers that pass the test, or nothing if none does. */

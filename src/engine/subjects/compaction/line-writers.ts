@@ -2,16 +2,15 @@
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import type { Logs } from '../../../model/facts/logs.ts'
 import type { View } from '../../../model/view.ts'
+import { isOfSameBroker } from './cleaner-lines.ts'
 
 type Facts = Pick<View, 'knownBrokers' | 'disks'>
 
-const directoryOf = (file: string): string => file.slice(0, file.lastIndexOf('/') + 1)
-
 /**
- * Those of `candidates` that can have written the line. Each clue narrows them, unless it fits none of them: the host of
- * the log, the log directory in the line, the broker ids in the same file, and those in the files beside it.
+ * The brokers that can have written the line. Each clue narrows them, unless it fits none of them: the host of the log,
+ * the log directory in the line, the broker ids in the same file, and those in the files beside it.
  */
-export function writersOf(event: LogEvent, candidates: readonly number[], logs: Logs, facts: Facts): readonly number[] {
+export function writersOf(event: LogEvent, logs: Logs, facts: Facts): readonly number[] {
   const origin = logs.origins?.find(({ host }) => host === event.host)
   const hosts = origin === undefined ? [] : [origin.host, ...(origin.otherHosts ?? [])]
   const logsIn = (id: number, isNear: (file: string) => boolean): boolean =>
@@ -22,7 +21,7 @@ export function writersOf(event: LogEvent, candidates: readonly number[], logs: 
       hosts.includes(facts.knownBrokers.get(id)?.address?.host.toLowerCase() ?? ''),
     (id) => facts.disks?.value.brokers.get(id)?.some(({ path }) => event.text.includes(`(dir=${path}/`)) === true,
     (id) => logsIn(id, (file) => file === event.file),
-    (id) => logsIn(id, (file) => directoryOf(file) === directoryOf(event.file)),
+    (id) => logsIn(id, (file) => isOfSameBroker(event.file, file)),
   ]
-  return clues.reduce((left, fits) => (left.some(fits) ? left.filter(fits) : left), candidates)
+  return clues.reduce((left, fits) => (left.some(fits) ? left.filter(fits) : left), [...facts.knownBrokers.keys()])
 }

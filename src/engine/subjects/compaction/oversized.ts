@@ -4,10 +4,20 @@
  */
 import type { Configs } from '../../../model/facts/configs.ts'
 import type { ReplicaSizes } from '../../../model/facts/disks.ts'
-import { bytesOf, hasShrunk, oversizedReplicas, type Comparison, type Replica } from './replica-sizes.ts'
+import {
+  bytesOf,
+  cleanerSettingsOf,
+  dueBytesOf,
+  hasShrunk,
+  oversizedReplicas,
+  type Comparison,
+  type Replica,
+} from './replica-sizes.ts'
 
 /** How long a replica must be too large. A busy cleaner may take many minutes to get to a partition. */
 export const minOversizedMs = 3_600_000
+/** A growing replica that exceeds its limit by this factor needs no further proof. It is a choice. */
+const farTooLarge = 10
 /** Time between two polls counts as watched up to this length, which allows for a few failed polls. */
 const maxPollGapMs = 300_000
 /** The most replicas that are followed. A dead cleaner can affect thousands, and the largest ones are kept. */
@@ -18,11 +28,22 @@ export interface Oversized extends Comparison {
   /** For how long the replica was seen to be too large without being compacted, and how much it grew in that time. */
   readonly watchedMs: number
   readonly grownBytes: number
+  /** Its size shows more than a replica that waits for its dirty ratio (`isOverdue`). It stays true. */
+  readonly isOverdue: boolean
 }
 
-/** A replica that does not grow may just be waiting for its dirty ratio, as after many keys were deleted. */
-export const isConfirmed = ({ watchedMs, grownBytes }: Oversized): boolean =>
-  watchedMs >= minOversizedMs && grownBytes > 0
+export const isConfirmed = ({ watchedMs, isOverdue }: Oversized): boolean => isOverdue && watchedMs >= minOversizedMs
+
+/**
+ * After many keys were deleted, a healthy replica can be several times as large as a peer that was compacted since, and
+ * stay so until it reaches its own dirty ratio. So the replica must have grown by enough to reach that, or grow while
+ * it is far too large, as when the exporter starts long after the cleaner has stopped.
+ */
+function isOverdue({ topic, bytes, peerBytes, grownBytes }: Oversized, configs: Configs): boolean {
+  const settings = cleanerSettingsOf(configs.topics.get(topic))
+  if (settings === undefined || grownBytes === 0) return false
+  return bytes > dueBytesOf(bytes - grownBytes, settings) || bytes > farTooLarge * dueBytesOf(peerBytes, settings)
+}
 
 export const replicaKey = ({ topic, partition, broker }: Replica): string => `${topic}-${partition} ${broker}`
 
@@ -38,16 +59,18 @@ export function nextOversized(
     const now = found.get(replicaKey(last))
     const bytes = bytesOf(sizes, last)
     if (Number.isNaN(bytes) || !configs.topics.has(last.topic)) return last
-    // Only its own shrinking clears a confirmed replica. It also stops being too large if its peers fail or grow.
+    // Only its own shrinking clears a confirmed replica. Peers that fail or grow can make it look normal, which is no
+    // proof.
     const isCleared = isConfirmed(last) ? hasShrunk(last.bytes, bytes) && !now : hasShrunk(last.bytes, bytes) || !now
     if (isCleared) return []
     const watched = elapsedMs <= maxPollGapMs && {
       watchedMs: last.watchedMs + elapsedMs,
       grownBytes: last.grownBytes + Math.max(0, bytes - last.bytes),
     }
-    return { ...last, ...now, bytes, ...watched }
+    const next = { ...last, ...now, bytes, ...watched }
+    return { ...next, isOverdue: last.isOverdue || isOverdue(next, configs) }
   })
   for (const replica of kept) found.delete(replicaKey(replica))
   const added = [...found.values()].sort((a, b) => b.bytes - a.bytes).slice(0, maxOversized - kept.length)
-  return [...kept, ...added.map((replica) => ({ ...replica, watchedMs: 0, grownBytes: 0 }))]
+  return [...kept, ...added.map((replica) => ({ ...replica, watchedMs: 0, grownBytes: 0, isOverdue: false }))]
 }

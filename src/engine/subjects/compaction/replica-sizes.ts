@@ -51,12 +51,18 @@ export function cleanerSettingsOf(config: TopicConfig | undefined): TopicConfig[
 }
 
 /**
- * The in-sync replicas that are larger than a working cleaner lets them become.
- *
- * The cleaner compacts a replica once its closed segments reach `compacted size / (1 - min.cleanable.dirty.ratio)`. No
- * replica is smaller than the compacted size, so the smallest one stands in for it. The active segment comes on top,
- * and one more segment allows for replicas that roll at different offsets. min.compaction.lag.ms needs no term, because
- * the records that it protects are part of the smallest replica, too.
+ * The size by which a working cleaner compacts a replica that had `bytes` after its last compaction. The closed segments
+ * reach the dirty ratio at `bytes / (1 - min.cleanable.dirty.ratio)`. The active segment comes on top, and one more
+ * segment allows for replicas that roll at different offsets.
+ */
+export function dueBytesOf(bytes: number, { dirtyRatio, segmentBytes }: NonNullable<TopicConfig['cleaner']>): number {
+  return bytes / (1 - dirtyRatio) + 2 * segmentBytes
+}
+
+/**
+ * The in-sync replicas that would be overdue for compaction if their compacted size were that of the smallest in-sync
+ * replica. That is only a suspicion, because each replica has its own compacted size. min.compaction.lag.ms needs no
+ * term, because the records that it protects are part of the smallest replica, too.
  */
 export function oversizedReplicas({ partitions, bytes }: ReplicaSizes, configs: Configs): readonly Comparison[] {
   const { layout, replicas, isr } = partitions
@@ -71,7 +77,7 @@ export function oversizedReplicas({ partitions, bytes }: ReplicaSizes, configs: 
         const size = bytes[i] ?? Number.NaN
         if (size < peerBytes && listHas(isr, row, replicas.values[i] ?? -1)) peerBytes = size
       }
-      const maxBytes = peerBytes / (1 - settings.dirtyRatio) + 2 * settings.segmentBytes
+      const maxBytes = dueBytesOf(peerBytes, settings)
       for (let i = start; i < end; i++) {
         const [size = Number.NaN, broker = -1] = [bytes[i], replicas.values[i]]
         if (size > maxBytes && listHas(isr, row, broker))

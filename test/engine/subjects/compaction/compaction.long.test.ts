@@ -9,15 +9,16 @@ const compact = { 'cleanup.policy': 'compact', 'segment.bytes': String(100 * mib
 const marked = (partition = 'prices-0', directory = '/data'): string =>
   `WARN [kafka-log-cleaner-thread-0]: Unexpected exception thrown when cleaning log Log(dir=${directory}/${partition}, topic=x, partition=0). Marking its partition (${partition}) as uncleanable (kafka.log.LogCleaner)`
 const died = 'ERROR [kafka-log-cleaner-thread-0]: Error due to (kafka.log.LogCleaner)'
-const stopping = 'INFO Shutting down the log cleaner. (kafka.log.LogCleaner)'
+const restarted = 'INFO starting (kafka.server.KafkaServer)'
+const serverLog = { file: '/logs/server.log' }
 const starting = 'INFO Starting the log cleaner (kafka.log.LogCleaner)'
 
 async function watch(more: Partial<WatchedTopic> = {}, name = 'prices') {
   const topic = watchedTopic({ config: compact, bytes: { 1: 50 * mib, 2: 50 * mib, 3: 50 * mib }, ...more })
   const cluster = new LongWatch({ [name]: topic, other: watchedTopic() })
   await cluster.pass(minute)
-  /** The replica on broker 3 grows by 60 MiB an hour. */
-  const grow = (seconds: number): void => void (topic.bytes[3] = (topic.bytes[3] ?? 0) + (seconds * mib) / 60)
+  /** The replica on broker 3 grows by 600 MiB an hour. */
+  const grow = (seconds: number): void => void (topic.bytes[3] = (topic.bytes[3] ?? 0) + (seconds * mib) / 6)
   const stops = (): readonly string[] => Object.keys(cluster.series('kafka_ha_compaction_stopped'))
   return { cluster, topic, grow, stops }
 }
@@ -36,7 +37,7 @@ describe('a line of the log cleaner', () => {
     expect(cluster.risks.forecasts).toMatchObject([
       { resource: 'compaction', subject: { topic: 'prices', partition: '0', broker: '3' }, runsOutAt: undefined },
     ])
-    cluster.log(starting)
+    cluster.log(restarted, serverLog)
     await cluster.pass(2 * minute)
     expect(cluster.alerts).toEqual([])
   })
@@ -77,9 +78,18 @@ describe('a line of the log cleaner', () => {
     ['the replica is reassigned', true, (_, topic) => (topic.replicas = [1, 2])],
     ['the topic is deleted', true, ({ topics }) => delete topics['prices']],
     ['the policy becomes delete', true, (_, topic) => (topic.config = { 'cleanup.policy': 'delete' })],
+    [
+      'the broker exits and returns',
+      true,
+      async (cluster) => {
+        cluster.down.add(3)
+        await cluster.pass(minute)
+        cluster.down.clear()
+      },
+    ],
     ['the follower truncates a little', false, (_, topic) => (topic.bytes[3] = 49 * mib)],
-    ['another broker starts', false, (cluster) => cluster.log(starting, { file: '/other/log-cleaner.log' })],
-    ["the cleaner's configs are changed", false, (cluster) => [stopping, starting].map((line) => cluster.log(line))],
+    ['another broker starts', false, (cluster) => cluster.log(restarted, { file: '/other/server.log' })],
+    ["the cleaner's configs are changed", false, (cluster) => cluster.log(starting)],
     ['no fact arrives', false, ({ failing }) => failing.add('logs').add('disks').add('configs')],
     ['the exporter restarts', false, (cluster) => cluster.restart(() => (cluster.events = []))],
   ])('if %s, ends: %s', async (_, isOver, change) => {
@@ -108,7 +118,7 @@ describe('a line of the log cleaner', () => {
     const { cluster, topic } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 900 * mib } })
     cluster.log(marked('prices-0', '/disk3'))
     await cluster.pass(2 * minute)
-    cluster.log(starting)
+    cluster.log(restarted, serverLog)
     await cluster.pass(5 * minute)
     expect(cluster.alerts).toEqual(alert)
     topic.bytes[3] = 50 * mib
@@ -127,6 +137,20 @@ describe('a line of the log cleaner', () => {
     expect(stops()).toEqual([])
   })
 
+  it('does not blame the remaining replicas for the line of a broker that has given up its own', async () => {
+    const { cluster, stops } = await watch({ replicas: [1, 2] })
+    cluster.log(marked('prices-0', '/disk3'))
+    await cluster.pass(minute)
+    expect(stops()).toEqual([])
+  })
+
+  it('warns of an internal topic that ACLs hide', async () => {
+    const { cluster } = await watch()
+    cluster.log(marked('__consumer_offsets-7', '/disk3'))
+    await cluster.pass(2 * minute)
+    expect(cluster.findings).toEqual([expect.stringContaining('__consumer_offsets-7 on broker 3 has stopped')])
+  })
+
   it('does not take an ended line for new when a sidecar repeats it after a restart', async () => {
     const { cluster, topic, stops } = await watch()
     cluster.log(marked('prices-0', '/disk3'))
@@ -139,7 +163,7 @@ describe('a line of the log cleaner', () => {
   })
 
   it.each<[string, Change]>([
-    ['its threads start again', (cluster) => [stopping, starting].map((line) => cluster.log(line, { host: 'kafka2' }))],
+    ['its threads start again', (cluster) => cluster.log(starting, { host: 'kafka2' })],
     ['its broker compacts a replica', (_, topic) => (topic.bytes[2] = 20 * mib)],
   ])('reports a dead thread until %s', async (_, change) => {
     const { cluster, topic } = await watch()
@@ -167,11 +191,11 @@ describe("the replicas' sizes", () => {
     await cluster.pass(3 * minute, grow)
     expect(cluster.alerts).toEqual(alert)
     expect(cluster.findings).toEqual([
-      'Compaction of __consumer_offsets-0 on broker 3 seems to have stopped. The replica has 364 MiB, against 50 MiB on another broker, and has been too large for 62 min. It grows by 60 MiB an hour. A coordinator loads its whole replica, so a failover to this broker will be slow, and consumer groups wait until it is done.',
+      'Compaction of __consumer_offsets-0 on broker 3 seems to have stopped. The replica has 931 MiB, against 50 MiB on another broker, and has been too large for 62 min. It grows by 600 MiB an hour. A coordinator loads its whole replica, so a failover to this broker will be slow, and consumer groups wait until it is done.',
     ])
-    expect(cluster.risks.forecasts[0]?.perSecond).toBeCloseTo(mib / 60)
+    expect(cluster.risks.forecasts[0]?.perSecond).toBeCloseTo(mib / 6)
 
-    topic.bytes = { 1: 300 * mib, 2: 300 * mib, 3: 364 * mib }
+    topic.bytes = { 1: 900 * mib, 2: 900 * mib, 3: 931 * mib }
     await cluster.pass(5 * minute)
     topic.bytes = {}
     await cluster.restart()
@@ -184,23 +208,33 @@ describe("the replicas' sizes", () => {
 
   it.each<[string, Partial<WatchedTopic>, boolean]>([
     ['the small replica is new, and still copies', { isr: [2, 3], bytes: { 1: 0, 2: 400 * mib, 3: 400 * mib } }, true],
-    ['the peer is freshly compacted', { bytes: { 1: 500 * mib, 2: 500 * mib, 3: 1_100 * mib } }, true],
+    [
+      'only the peer is compacted after 90 % of the keys were deleted',
+      { bytes: { 1: 1_000 * mib, 3: 10_000 * mib } },
+      true,
+    ],
     ['the dirty ratio allows it', { ...large(), config: { ...compact, 'min.cleanable.dirty.ratio': '0.9' } }, true],
     ['the topic is not compacted', { ...large(), config: { ...compact, 'cleanup.policy': 'delete' } }, true],
     ['the topic is tiered', { ...large(), config: { ...compact, 'confluent.tier.enable': 'true' } }, true],
     ["the cleaner's settings are unknown", { ...large(), config: { 'cleanup.policy': 'compact' } }, true],
     ['the peers report no size', { bytes: { 3: 900 * mib } }, true],
-    ['the replica does not grow', large(), false],
+    ['the replica does not grow', { bytes: { 1: 50 * mib, 3: 5_000 * mib } }, false],
   ])('do not warn if %s', async (_, more, isGrowing) => {
     const { cluster, grow, stops } = await watch(more)
     await cluster.pass(65 * minute, isGrowing ? grow : undefined)
     expect(stops()).toEqual([])
   })
 
+  it('warn after an hour of a replica that is already 100 times as large as its peers', async () => {
+    const { cluster, grow } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 5_000 * mib } })
+    await cluster.pass(63 * minute, grow)
+    expect(cluster.alerts).toEqual(alert)
+  })
+
   it('start the hour again when a slow cleaner gets to the replica', async () => {
-    const { cluster, topic, grow, stops } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 900 * mib } })
+    const { cluster, topic, grow, stops } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 9_000 * mib } })
     await cluster.pass(50 * minute, grow)
-    topic.bytes[3] = 500 * mib
+    topic.bytes[3] = 5_000 * mib
     await cluster.pass(50 * minute, grow)
     expect(stops()).toEqual([])
   })
