@@ -39,10 +39,9 @@ const out = evidenceDirectory('disks')
 console.log(`Kafka ${values.kafka}. The exporters' logs: ${out}`)
 const site = await Site.start(values.kafka, out)
 try {
-  for (const [name, play] of cases) {
-    if (positionals.length > 0 && !positionals.includes(name)) continue
+  for (const name of positionals.length > 0 ? positionals : cases.keys()) {
     site.print(`== ${name}`)
-    await play(site)
+    await cases.get(name)?.(site)
   }
 } finally {
   await site.destroy()

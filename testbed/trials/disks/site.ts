@@ -93,7 +93,11 @@ export class Site {
   async launch(name: string): Promise<Exporter> {
     const flags = this.cluster.bootstrap.map((address) => `--kafka.server=${address}`)
     const exporter = await Exporter.launch(flags, { name, output: join(this.#out, `${name}.log`) })
-    await exporter.waitUntilReady(() => exporter.text('/metrics'), DEADLINE_MS)
+    // In its first second or two, an exporter has not read the disks yet.
+    const hasReadDisks = async (): Promise<boolean> =>
+      (await exporter.text('/metrics')).includes('\nkafka_ha_log_dir_usable_bytes{')
+    await exporter.waitUntilReady(hasReadDisks, DEADLINE_MS)
+    this.print(`${name} has read the disks`)
     return exporter
   }
 
