@@ -19,6 +19,11 @@ import { withheld } from '../kafka/gate/lane.ts'
 const hasKnownState = ({ errorCode }: { readonly errorCode: number }): boolean =>
   errorCode === 0 || errorCode === errorCodes.storageError
 
+/**
+ * How soon the first poll is repeated while no broker is known to ask. In an outage, the steps must not start a broker
+ * before they know of full disks.
+ */
+const firstPollRetryMs = 1_000
 /** The minimum time between two polls. */
 const minIntervalMs = 3_000
 /**
@@ -42,6 +47,10 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
   async observe({ view }: Poll): Promise<Disks | undefined> {
     const startedAt = performance.now()
     const brokers = answeringBrokers(view)
+    if (this.#last === undefined) {
+      const isWaiting = brokers.length === 0
+      this.pace = { ...this.setup.pace, ...(isWaiting && { calmMs: firstPollRetryMs, alertMs: firstPollRetryMs }) }
+    }
     this.pool.retainOnly(brokers.map(({ address }) => address))
     const found = new Map<number, readonly LogDir[]>()
     const cordoned = new Set<number>()

@@ -62,6 +62,18 @@ it.each([
   expect(mayDescribeCluster(viewOf({ disks: found && seen(found) }))).toBe(expected)
 })
 
+it('repeats its first poll soon while it knows no broker, but not once it has asked one', async () => {
+  const pace = paceOf({ calmMs: 60_000, alertMs: 15_000 })
+  const source = new DisksSource({ connection: plain, clock, counters: new TestCounters(), pace })
+  onTestFinished(() => source.close())
+  await source.observe(pollOf(viewOf({})))
+  expect(source.pace).toMatchObject({ calmMs: 1_000, alertMs: 1_000 })
+  const broker = await brokerWith([])
+  broker.behaviours = { DescribeLogDirs: close }
+  await source.observe(pollOf(viewOf({ knownBrokers: knownBrokersOf([broker]), liveness: seen(allUp([broker])) })))
+  expect(source.pace).toEqual(pace)
+})
+
 describe('the source polls', () => {
   const mb = 1_000_000n
   const calm = { calmMs: 60_000, alertMs: 15_000 }

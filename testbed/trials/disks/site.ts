@@ -92,12 +92,13 @@ export class Site {
 
   async launch(name: string): Promise<Exporter> {
     const flags = this.cluster.bootstrap.map((address) => `--kafka.server=${address}`)
+    const from = performance.now()
     const exporter = await Exporter.launch(flags, { name, output: join(this.#out, `${name}.log`) })
-    // In its first second or two, an exporter has not read the disks yet.
+    // In its first seconds, an exporter has not read the disks yet.
     const hasReadDisks = async (): Promise<boolean> =>
       (await exporter.text('/metrics')).includes('\nkafka_ha_log_dir_usable_bytes{')
     await exporter.waitUntilReady(hasReadDisks, DEADLINE_MS)
-    this.print(`${name} has read the disks`)
+    this.print(`${name} has read the disks after ${((performance.now() - from) / 1_000).toFixed(1)} s`)
     return exporter
   }
 
