@@ -34,6 +34,8 @@ import { utc, zoneText } from './time.ts'
 import { timelineSvg } from './timeline.ts'
 
 export interface HtmlOptions extends ReportOptions {
+  /** Builds the link to an alert's section of the runbook. Absent in a report that the exporter does not serve. */
+  readonly runbookLink?: ((alert: string) => HtmlValue) | undefined
   /** The level of the title: 1 (the default) if the incident is the whole page, 2 if it is one of several. */
   readonly headingLevel?: 1 | 2 | undefined
   readonly hrefs?: Hrefs | undefined
@@ -71,7 +73,7 @@ export function incidentHtml(incident: Incident, now: number, options: HtmlOptio
     warningsCard(context),
     timelineCard(context),
     columns(stack(lost, topics, groups), stack(faults, serversOf(context))),
-    chronologyHtml(context),
+    chronologyHtml(context, options),
     notesHtml(context),
   ]
   return markup`<article class="ir" id="incident-${incident.id}">\n${joinHtml(parts, '\n')}\n</article>`
@@ -196,7 +198,7 @@ function serversOf(context: Context): Part {
   )
 }
 
-function chronologyHtml(context: Context): Part {
+function chronologyHtml(context: Context, { runbookLink }: HtmlOptions): Part {
   const { incident, zone } = context
   const all = chronologyOf(incident, zone)
   const brief = all.filter(({ isBrief }) => isBrief)
@@ -204,29 +206,31 @@ function chronologyHtml(context: Context): Part {
   const events = entryList(lasting.filter((entry) => !isBookkeeping(entry)))
   const said = lasting.filter(isBookkeeping)
   const bookkeeping =
-    said.length > 0 && reportFoldOut(`said-${incident.id}`, `${bookkeepingTitle} (${said.length})`, entryList(said))
+    said.length > 0 &&
+    reportFoldOut(`said-${incident.id}`, `${bookkeepingTitle} (${said.length})`, entryList(said, runbookLink))
   const folded = brief.length > 0 && reportFoldOut(`brief-${incident.id}`, briefText(brief.length), entryList(brief))
   return (
     all.length > 0 && card(context, `What happened (${zoneText(incident.from, zone)})`, [events, bookkeeping, folded])
   )
 }
 
-function entryList(all: readonly Entry[]): Html {
+function entryList(all: readonly Entry[], runbookLink?: HtmlOptions['runbookLink']): Html {
+  const item = (entry: Entry): Html => entryHtml(entry, entry.alert !== undefined && runbookLink?.(entry.alert))
   const omitted = all.length - 2 * maxEntriesAtEachEnd
   const entries =
     omitted <= 0
-      ? all.map(entryHtml)
+      ? all.map(item)
       : [
-          ...all.slice(0, maxEntriesAtEachEnd).map(entryHtml),
+          ...all.slice(0, maxEntriesAtEachEnd).map(item),
           markup`<li class="ir-omitted"><b>Not listed: ${count(omitted, 'event')}. The JSON has all.</b></li>\n`,
-          ...all.slice(-maxEntriesAtEachEnd).map(entryHtml),
+          ...all.slice(-maxEntriesAtEachEnd).map(item),
         ]
   return markup`<ol class="ir-rows ir-events">\n${entries}</ol>`
 }
 
-function entryHtml({ time, offset, source, text, tone, evidence }: Entry): Html {
+function entryHtml({ time, offset, source, text, tone, evidence }: Entry, link: HtmlValue): Html {
   const when = markup`<time>${time}</time> <span class="ir-quiet nowrap">${offset}</span>`
-  return markup`<li>${when} <span class="ir-source${tone && ` ir-${tone}`}">${sentence(source)}</span> <div class="ir-what">${sentence(text)}${evidenceOf(evidence)}</div></li>\n`
+  return markup`<li>${when} <span class="ir-source${tone && ` ir-${tone}`}">${sentence(source)}</span> <div class="ir-what">${sentence(text)}${link}${evidenceOf(evidence)}</div></li>\n`
 }
 
 function notesHtml(context: Context): Part {

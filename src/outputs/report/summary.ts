@@ -306,9 +306,11 @@ export interface Entry {
   readonly evidence: readonly CitedLine[]
   /** Advice or a symptom of a few seconds. */
   readonly isBrief: boolean
+  /** The name of the alert that the entry is about. */
+  readonly alert?: string | undefined
 }
 
-type Happening = Event & { readonly source: string; readonly tone?: Tone | undefined }
+type Happening = Event & Pick<Entry, 'alert'> & { readonly source: string; readonly tone?: Tone | undefined }
 
 /**
  * The time by which an entry is sorted. The start of an impact is sorted 2 ms later, because its time is converted from
@@ -335,6 +337,7 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
     ...incident.alerts.map((alert) => ({
       at: alert.at,
       source: 'alert',
+      alert: alert.name,
       text: alertText(alert),
       tone: alertTone(alert),
     })),
@@ -343,7 +346,7 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
   const format = incident.origin === 'logs' ? preciseClockText : clockText
   return happenings
     .sort((a, b) => placeOf(a) - placeOf(b))
-    .map(({ at, source, text, tone, evidence = [], isBrief = false }) => ({
+    .map(({ at, source, text, tone, evidence = [], isBrief = false, alert }) => ({
       at,
       time: timeSince(from, at, zone, format),
       offset: `${at < from ? '-' : '+'}${elapsedText(Math.abs(at - from))}`,
@@ -352,6 +355,7 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
       tone,
       evidence,
       isBrief,
+      alert,
     }))
 }
 

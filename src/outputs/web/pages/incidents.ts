@@ -13,6 +13,7 @@ import { topicImpactText } from '../../report/topic-impact-text.ts'
 import { incidentsOfTopic } from '../../report/topic-incidents.ts'
 import { topicIn, topicIncidentJson } from '../api/topics.ts'
 import { availabilityHref } from './availability.ts'
+import { runbookLink, type Links } from './layout.ts'
 import { copyButton } from './copy.ts'
 import { groupHref, topicHref, topicLink } from './links.ts'
 import { pager } from './pager.ts'
@@ -72,7 +73,7 @@ ${topicsHtml(availability, hrefOf)}<p class="ir-quiet">${definition}</p>
 <p class="ir-links">${rest}<a href="${availabilityHref({ period: 'last-month' })}">Last month, and other dates</a></p></section>\n`
 }
 
-export function incidentView(incident: Incident, now: number, cluster?: string): Html {
+export function incidentView(incident: Incident, now: number, cluster?: string, links?: Links): Html {
   const markdown = `${encodeURIComponent(incident.id)}.md`
   const actions = [
     markup`<a href="${markdown}">Markdown for a postmortem</a>`,
@@ -81,5 +82,6 @@ export function incidentView(incident: Incident, now: number, cluster?: string):
     markup`<a href="../incidents">All incidents</a>`,
   ]
   const hrefs = { topic: (name: string) => topicHref(name, '../'), group: (id: string) => groupHref(id, '../') }
-  return incidentHtml(incident, now, { actions, cluster, hrefs })
+  const linkOf = links && ((alert: string) => runbookLink(alert, links))
+  return incidentHtml(incident, now, { actions, cluster, hrefs, runbookLink: linkOf })
 }

@@ -67,7 +67,7 @@ function oneIncident(deps: WebDeps, { path, status, links }: ViewRequest): Retur
   const incident = deps.incident(incidentIdIn(path))
   if (incident !== undefined) {
     // A closed incident is refreshed too, because it can reopen, and lost records can be detected later.
-    return { title: incident.title, body: incidentView(incident, deps.now(), clusterNameOf(status)) }
+    return { title: incident.title, body: incidentView(incident, deps.now(), clusterNameOf(status), links) }
   }
   const { reason, sameTime } = whyUnknown(incidentIdIn(path), deps)
   const other =

@@ -12,6 +12,7 @@ import { routes } from '../../../../src/outputs/web/routes.ts'
 import { fleetOf, member } from '../../../../testbed/scenes/fleet-scenes.ts'
 import { depsOf } from '../../../../testbed/scenes/page-scenes.ts'
 import { leaderless } from '../../../../testbed/scenes/scenes.ts'
+import { totalOutage } from '../../../support/sample-incidents.ts'
 
 const deps = depsOf(leaderless())
 const app = routes(deps)
@@ -42,6 +43,13 @@ it('names and links the step and the alert of an outage on the page, in the JSON
   expect(statusText(deps.status(), 'https://ops.test/kafka')).toMatch(
     /\nRunbook\n {2}KafkaPartitionsLeaderless: https:\S+\n[^]* {2}Start: https:\/\/ops\.test\/kafka\/runbook#start\n/,
   )
+})
+
+it("links the alerts of an incident's report", async () => {
+  const sample = totalOutage()
+  const alert = { at: sample.from, name: 'KafkaBrokerDown', subject: '', state: 'firing', isDelivered: true } as const
+  const served = routes({ ...deps, incident: () => ({ ...sample, alerts: [alert] }) })
+  expect((await request(served).get(`/incidents/${sample.id}`)).text).toContain('href="../runbook#kafkabrokerdown"')
 })
 
 it.each([
