@@ -106,3 +106,8 @@ export interface ReplicaSizes {
   /** Parallel to `partitions.replicas.values`. NaN if the broker did not report the replica. */
   readonly bytes: Float64Array
 }
+
+/** What a replica of `replicaBytes` still has to copy from the leader of this row. NaN if a size is not known. */
+export function missingBytes({ partitionBytes }: Sizes, row: number, replicaBytes: number): number {
+  return Math.max(0, (partitionBytes[row] ?? Number.NaN) - replicaBytes)
+}

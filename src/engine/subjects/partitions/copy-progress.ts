@@ -1,4 +1,5 @@
 /** Works out how many bytes the running reassignments still have to copy to each broker, and when that will end. */
+import { missingBytes } from '../../../model/facts/disks.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import { findRow, topicsByName, type Layout, type Reassignment } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
@@ -26,11 +27,11 @@ export function bytesLeft({ reassignments, topology, disks }: View): BytesLeft |
     const row = rowOf(layout, reassignment)
     if (row < 0) continue
     const sizeRow = sizes === undefined ? -1 : rowOf(sizes.layout, reassignment)
-    const whole = sizes?.partitionBytes[sizeRow] ?? Number.NaN
     for (const id of reassignment.adding) {
       const reported = sizes?.outOfSyncBytes?.get(id)
       const copied = reported === undefined ? Number.NaN : (reported.get(sizeRow) ?? 0)
-      left.set(id, (left.get(id) ?? 0) + (listHas(isr, row, id) ? 0 : Math.max(0, whole - copied)))
+      const missing = sizes === undefined ? Number.NaN : missingBytes(sizes, sizeRow, copied)
+      left.set(id, (left.get(id) ?? 0) + (listHas(isr, row, id) ? 0 : missing))
     }
   }
   return left
