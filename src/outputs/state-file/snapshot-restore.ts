@@ -33,6 +33,11 @@ import type { ConditionName, ConditionState } from '../../engine/records/faults.
 const maxDowntimeMs = 600_000
 /** Replaces `maxDowntimeMs` if every broker was down. It is longer, because ISRs cannot change while no broker runs. */
 const maxDowntimeInTotalOutageMs = 3_600_000
+/**
+ * The longest downtime of the exporter in which no server can have started and exited again. After a longer one, a
+ * broker that was down may have a new ZooKeeper session, or a restarted ZooKeeper may have renewed the old one.
+ */
+const maxDowntimeWithoutStartMs = 10_000
 
 const int = z.int()
 const texts = arrayOf(z.string())
@@ -165,7 +170,7 @@ export function restoreSnapshot(
     conditions: saved.troubles.map((condition) => restoreCondition(condition)),
     quorums: { kraft, zookeeper },
     applyTo: (history) => ({
-      ...withBrokers(history, brokers, now),
+      ...withBrokers(history, brokers, now, downtimeMs),
       ...partitionsOf({ clusterId, brokers: registered }, topics, strict, now, step),
       degradation: { ...history.degradation, restoredSuspects },
       uncleanTopics: uncleanTopicsOf(topics.uncleanTopics),
@@ -232,7 +237,7 @@ function restoreZookeeper(
 }
 
 /** Adds each broker's last verdict, last response, registration and exit cause to the history. */
-function withBrokers(history: History, brokers: readonly SavedBroker[], now: Instant): History {
+function withBrokers(history: History, brokers: readonly SavedBroker[], now: Instant, downtimeMs: number): History {
   const verdicts = byId(brokers, ({ isDown, reason, startingSince }): BrokerVerdict => {
     if (!isDown) return { state: 'unknown' }
     return { state: 'down', reason, ...(startingSince !== undefined && { startingSince }) }
@@ -247,7 +252,7 @@ function withBrokers(history: History, brokers: readonly SavedBroker[], now: Ins
     brokerStates: verdicts,
     sessions: {
       ...history.sessions,
-      exitedBeforeStart: new Set(exited.map(({ id }) => id)),
+      exitedBeforeStart: new Set(downtimeMs <= maxDowntimeWithoutStartMs ? exited.map(({ id }) => id) : []),
       responses: byId(brokers, ({ answeredAt }) => {
         if (answeredAt === undefined) return undefined
         return { answeredAt, answeredWall: now.wall - now.mono + answeredAt, lastUnresponsive: undefined }

@@ -18,8 +18,8 @@ function watch(store: TestStore, probes: Liveness, seconds: number): TestStore {
   return store
 }
 
-/** The exporter sees `probes` for `seconds`, is away for 5 s, and then finds all brokers killed for 12 s. */
-async function restartedAfter(probes: Liveness, seconds: number): Promise<TestStore> {
+/** The exporter sees `probes` for `seconds`, is away for `awayMs`, and then finds all brokers killed for 12 s. */
+async function restartedAfter(probes: Liveness, seconds: number, awayMs = 5_000): Promise<TestStore> {
   const folder = mkdtempSync(join(tmpdir(), 'session-wait-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const first = watch(running([rf3(1)]), probes, seconds)
@@ -27,7 +27,7 @@ async function restartedAfter(probes: Liveness, seconds: number): Promise<TestSt
   await file.load()
   await file.close()
   const second = new TestStore()
-  second.setClock(first.now.wall + 5_000 - second.now.wall)
+  second.setClock(first.now.wall + awayMs - second.now.wall)
   await stateFileOf(second, join(folder, 'state.json')).load()
   return watch(second, killed, 12)
 }
@@ -42,6 +42,10 @@ it.each([
   ['paused until the exporter stopped, and may have resumed since', paused, 36, 13],
 ])('the brokers were %s', async (_, probes, seconds, wait) => {
   expect(waitIn(await restartedAfter(probes, seconds))).toBe(wait)
+})
+
+it.each([11_000, 600_000])('waits after an absence of %i ms, in which a server may have run again', async (awayMs) => {
+  expect(waitIn(await restartedAfter(killed, 36, awayMs))).toBe(13)
 })
 
 it('waits if a watched ZooKeeper hides its sessions, because an election may have renewed them', async () => {

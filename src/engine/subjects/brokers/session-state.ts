@@ -126,8 +126,8 @@ function unrenewedForMs(evidence: SessionEvidence, id: number): number {
 
 /**
  * The latest time at which ZooKeeper may have held an election. If ZooKeeper is not watched, that is the exporter's
- * start. The start does not count for a broker that had exited before: the earlier process could not have seen an
- * election either, so its countdown goes on.
+ * start. Returns undefined for a broker that had exited before a short restart of the exporter, so that the wait counts
+ * from the broker's saved last response.
  */
 function zookeeperElectedAt({ quorums, sessionHistory }: SessionEvidence, id: number): number | undefined {
   const goesOn = !quorums.has('zookeeper') && sessionHistory.exitedBeforeStart?.has(id) === true

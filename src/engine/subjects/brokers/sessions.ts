@@ -29,7 +29,7 @@ export interface SessionHistory {
    */
   readonly connected?: { readonly id: Znodes['connection']; readonly since: number }
   readonly responses: ResponseHistory
-  /** The brokers that had exited before the exporter restarted, so that their restored last response is the real one. */
+  /** The brokers that had exited before the exporter restarted, and cannot have run while it was down. */
   readonly exitedBeforeStart?: ReadonlySet<number>
   /**
    * KRaft: brokers that have stopped responding to the exporter, but have kept fetching the metadata log ever since.
