@@ -111,6 +111,8 @@ it('leads from a step to its section of the runbook, whose tables fit a phone, a
   expect(Math.max(...rightEdges)).toSatisfy((edge: number) => edge > 0 && edge <= screens.phone.width)
   await page.locator('a[href$="install.md#acls"]').first().click()
   expect(await page.locator(':target').innerText()).toBe('ACLs')
+  // The sticky header would cover the text that has scrolled below it.
+  await page.evaluate(() => scrollTo(0, 0))
   expect(await visualProblems(page)).toEqual([])
   expect(repeatedErrors).toEqual([])
 })

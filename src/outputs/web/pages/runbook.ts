@@ -19,6 +19,7 @@ const css = `${tableCss}
 .runbook nav a { display: inline-block; margin-right: 1rem; padding: .1rem 0 }
 .runbook nav strong { display: block; margin-top: .6rem }
 .runbook nav ~ h1 { font-size: 1.3rem; margin-top: 2.5rem }
+@media (min-width: 60rem) { .runbook .data tbody th { overflow-wrap: break-word } }
 @media (max-width: 60rem) { .runbook .data td { flex-basis: 100% } }
 `
 
