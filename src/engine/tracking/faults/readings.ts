@@ -1,6 +1,8 @@
 /** Whether each timed kind of fault holds at this moment. These run at every judgement. */
 import { isRowOf, isSpare } from '../../../model/facts/canary-topic.ts'
 import { listLength } from '../../../model/helpers/int-lists.ts'
+import { wallOf } from '../../../model/time/instant.ts'
+import type { View } from '../../../model/view.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { hasCopiesAt } from '../../../model/facts/service.ts'
 import {
@@ -30,13 +32,35 @@ export function clusterUnreachable({ judgement }: Measured): Readings {
  */
 export const smallQuorumWaitSeconds = 30
 
-export function quorumLost({ judgement, isNeeded }: Measured): Readings {
-  return [...judgement.quorums].map(([kind, verdict]) => ({
-    kind,
-    ...(isSmallQuorum(verdict) && { waitSeconds: smallQuorumWaitSeconds }),
+/**
+ * The wait of `quorum_lost` while a ZooKeeper server still serves. Without a quorum it stops serving within `syncLimit`
+ * ticks, which is 4 to 15 s, and the usual wait applies from then on.
+ */
+const stillServingWaitSeconds = 20
+
+export function quorumLost({ view, judgement, isNeeded }: Measured): Readings {
+  return [...judgement.quorums].map(([kind, verdict]) => {
     // Ignore a quorum that Kafka does not need, because ZooKeeper is stopped on purpose after a migration to KRaft.
-    holds: isNot(seemsAvailable(verdict)) && isNeeded(kind),
-  }))
+    const holds = isNot(seemsAvailable(verdict)) && isNeeded(kind)
+    if (isSmallQuorum(verdict)) return { kind, holds, waitSeconds: smallQuorumWaitSeconds }
+    return { kind, holds, ...(kind === 'zookeeper' && holds !== false && ifOnlyUnanswered(view.zookeeper, holds)) }
+  })
+}
+
+/**
+ * How to time a lost ZooKeeper quorum if only unanswered polls suggest it. The exporter's own packet loss hides one
+ * server after the other for a few seconds, and those periods must not add up to a page.
+ */
+function ifOnlyUnanswered(ensemble: View['zookeeper'], holds: true | undefined): Partial<FaultReading> {
+  const servers = [...(ensemble?.value.servers.values() ?? [])]
+  const unanswered = servers.filter(({ failure }) => failure?.reason === 'hung' || failure?.reason === 'timeout')
+  const serving = servers.filter(({ state }) => state === 'leader' || state === 'follower')
+  if (ensemble === undefined || unanswered.length === 0 || unanswered.length + serving.length < servers.length)
+    return {}
+  if (holds === undefined) return serving.length > 0 ? { restartsTimer: true } : {}
+  if (serving.length > 0) return { waitSeconds: stillServingWaitSeconds, staysOverdue: true }
+  const lastSilentAt = Math.max(...unanswered.map(({ silentSince = -Infinity }) => silentSince))
+  return { from: wallOf(lastSilentAt, ensemble.at), staysOverdue: true }
 }
 
 export function controllerDown({ view, judgement: { reachable, controller } }: Measured): Readings {

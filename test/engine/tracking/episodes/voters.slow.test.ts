@@ -89,3 +89,21 @@ it("raises only the broker's alert for one host, also if the voter's episodes en
   cluster.hangs(2, { hung: [2] }).run(130)
   expect([...cluster.fired].filter((name) => name.endsWith('Unstable'))).toEqual(['KafkaBrokerUnstable'])
 })
+
+it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
+  ['two servers hang for 12 s, and the third keeps serving', false, (cluster) => cluster.run(12, { hung: [1, 2] })],
+  [
+    'the leader hangs, and each follower joins it now and then',
+    false,
+    (cluster) => [2, 3, 2, 3].reduce((each, id) => each.run(4, { hung: [1, id] }).run(4, { hung: [1] }), cluster),
+  ],
+  [
+    'two servers hang, and the third stops serving',
+    true,
+    (cluster) => cluster.run(6, { hung: [1, 2] }).run(2, { hung: [1, 2], notServing: 3 }),
+  ],
+  ['two servers keep hanging, and the third keeps serving', true, (cluster) => cluster.run(24, { hung: [1, 2] })],
+  ['all servers hang for 8 s', true, (cluster) => cluster.run(8, { hung: [1, 2, 3] })],
+])('if %s, KafkaQuorumLost fires: %s', (_, fires, play) => {
+  expect(play(new Ensemble()).fired.has('KafkaQuorumLost')).toBe(fires)
+})
