@@ -101,8 +101,7 @@ function merged(earlier: ServerEpisode, later: ServerEpisode): ServerEpisode {
 
 /**
  * The second threshold is for short pauses. A probe measures up to a second less than a pause lasted, so pauses of 3 s
- * in every 10 would need over two minutes to reach the first. The third is for a link that loses packets: with a loss of
- * 20 %, a probe needed about 1.5 s once in 13 s, while real producers waited for a third of the time.
+ * in every 10 would need over two minutes to reach the first. The third is for frequent pauses of one or two seconds.
  */
 export const pauseRule: RecurrenceRule = {
   windowMs: 300_000,

@@ -2,7 +2,7 @@
 import { parseAddressText } from '../../../model/helpers/address.ts'
 import { crashLoopOf, episodesOf } from '../../questions/servers/unstable.ts'
 import type { Situation } from '../../situation.ts'
-import { quietMs, recurrenceOf, type Recurrence } from '../../subjects/episodes/recurrence.ts'
+import { quietMs, recurrenceOf, type Recurrence, type RecurrenceRule } from '../../subjects/episodes/recurrence.ts'
 import { instabilityOf, pauseRule, type Instability } from '../../subjects/episodes/server-episodes.ts'
 import { maxStandstillMs } from '../../subjects/partitions/stalls.ts'
 import type { ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
@@ -64,11 +64,20 @@ export function unstableServers(situation: Situation): readonly UnstableServer[]
   )
 }
 
+/**
+ * Stalls need no minimum time in all, because most waits are too short to be seen as a stall. On a link that lost 20 % of
+ * its packets, real producers waited for a third of the time, and the exporter saw a stall about every 30 s.
+ */
+const stallRule: RecurrenceRule = {
+  windowMs: pauseRule.windowMs,
+  thresholds: [...pauseRule.thresholds, { count: 3, totalMs: 0, withinMs: 120_000 }, { count: 4, totalMs: 0 }],
+}
+
 /** The recent stalls of writes, if they add up to a recurring fault. Writes had waited before each stall was detected. */
 export function recurringStallsOf({ conditions, at }: Situation): Recurrence | undefined {
   const { periods = [] } = conditions.find(({ condition }) => condition === 'writes_stalled') ?? {}
   const waits = periods.map(({ from, until }) => ({ from: from - maxStandstillMs, until }))
-  return recurrenceOf(waits, pauseRule, at.mono)
+  return recurrenceOf(waits, stallRule, at.mono)
 }
 
 /**

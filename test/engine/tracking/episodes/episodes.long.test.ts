@@ -243,7 +243,7 @@ describe('a broker that keeps pausing', () => {
     expect(cluster.repeat(3, () => cluster.pauseBroker(2, 12, 30)).kinds).toEqual(['broker_unstable'])
   })
 
-  it('is reported if only its probes are often slow, as on a link that loses packets', () => {
+  it('is reported if only its probes are often slow', () => {
     const cluster = watched().repeat(6, (each) => each.pass(12).respondSlowly([2], 1_500))
     expect(cluster.pass(2).kinds).toEqual(['broker_unstable'])
   })
@@ -372,18 +372,18 @@ describe('clean restarts without a turn', () => {
 })
 
 describe('writes that keep stalling, with no server to blame', () => {
-  const stalls = (lengths: readonly number[]): Alerting => {
+  const stalls = (lengths: readonly number[], gap = 25): Alerting => {
     const cluster = watched()
     for (const seconds of lengths) {
       cluster.isStalled = true
       cluster.pass(seconds).isStalled = false
-      cluster.pass(25)
+      cluster.pass(gap)
     }
     return cluster
   }
 
   it('keep the status from OK and refuse a stop between the stalls, and are one incident', () => {
-    const cluster = stalls([12, 12, 12])
+    const cluster = stalls([6, 6, 6])
     expect(headlineOf(cluster.store.state).summary).toMatch(
       /^Serving now, but writes with acks=all have stalled 3 times/,
     )
@@ -392,8 +392,11 @@ describe('writes that keep stalling, with no server to blame', () => {
     expect([cluster.pass(100).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
   })
 
-  it.each([[[17, 17]], [[5, 5, 5]]])('are over at once after stalls of %j s', (lengths) => {
-    expect(stalls(lengths).kinds).toEqual([])
+  it.each([
+    [[17, 17], 25],
+    [[6, 6, 6], 65],
+  ])('are no warning after stalls of %j s that are %i s apart', (lengths, gap) => {
+    expect(stalls(lengths, gap).kinds).toEqual([])
   })
 })
 
