@@ -40,8 +40,8 @@ export const quietMs = 120_000
  */
 export const repeatWithinMs = 600_000
 /**
- * For a threshold of N episodes, the episodes other than the N - 1 longest must add up to this time, or to
- * the threshold's average length if that is less. Otherwise two long failures and one slow response of a second would count as three episodes.
+ * The least time that the short episodes must add up to, so that two long failures and one slow response of a second are
+ * no pattern. For a threshold of three episodes, the short ones are all but the two longest.
  */
 const minRestMs = 2_500
 
@@ -70,9 +70,7 @@ export function recurrenceOf(
     const [count, totalMs] = [shortestFirst.length, sum(shortestFirst)]
     if (wasRecurring) return count >= needed.count - 1 && totalMs >= needed.totalMs / 2
     const restMs = sum(shortestFirst.slice(0, count - needed.count + 1))
-    return (
-      count >= needed.count && totalMs >= needed.totalMs && restMs >= Math.min(minRestMs, needed.totalMs / needed.count)
-    )
+    return count >= needed.count && totalMs >= needed.totalMs && restMs >= Math.min(minRestMs, needed.totalMs)
   }
   if (!thresholds.some(isReached)) return undefined
   const lengths = lengthsWithin(windowMs)

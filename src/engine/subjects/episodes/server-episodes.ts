@@ -101,14 +101,13 @@ function merged(earlier: ServerEpisode, later: ServerEpisode): ServerEpisode {
 
 /**
  * The second threshold is for short pauses. A probe measures up to a second less than a pause lasted, so pauses of 3 s
- * in every 10 would need over two minutes to reach the first. The third is for frequent pauses of one or two seconds.
+ * in every 10 would need over two minutes to reach the first.
  */
 export const pauseRule: RecurrenceRule = {
   windowMs: 300_000,
   thresholds: [
     { count: 3, totalMs: 30_000 },
     { count: 6, totalMs: 20_000 },
-    { count: 6, totalMs: 6_000, withinMs: 120_000 },
   ],
 }
 

@@ -58,11 +58,14 @@ function withFailure(failures: readonly Failure[], member: FailedServer, situati
  * failed probes may be the exporter's own problem. A kill during a turn, as in a failover test, is intended and does
  * not count.
  */
-function isFailure({ kind, id, cause, givenUpAt, backAt, lostAt }: FailedServer, situation: Situation): boolean {
+function isFailure(member: FailedServer, situation: Situation): boolean {
+  const { kind, id, cause, givenUpAt, backAt, lostAt, hasEnded: hasExited } = member
   const { judgement, turns, at } = situation
   if (cause === 'clean_stop' || cause === 'unknown') return false
   // The hangs of a broker that is already reported for its pauses must not raise a second, longer warning.
-  if (cause !== 'crash' && episodesOf(situation, { kind, id }).instability?.pattern === 'pauses') return false
+  // A hang that ends in an exit still counts, as with an OutOfMemoryError.
+  if (!hasExited && cause !== 'crash' && episodesOf(situation, { kind, id }).instability?.pattern === 'pauses')
+    return false
   // A failover stays open during a long catch-up. If the broker has become stable meanwhile, the same failure must not
   // count again.
   if (backAt !== undefined && at.wall - backAt >= repeatWithinMs) return false

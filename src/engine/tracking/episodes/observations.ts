@@ -1,5 +1,6 @@
 /** What one judgement shows of a server's current episode. Times are `mono` ms. */
 import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
+import { listHas } from '../../../model/helpers/int-lists.ts'
 import { sources } from '../../../model/sources.ts'
 import { lifecycleOf, mayBeCleanStop, settlingMs } from '../../questions/servers/exits.ts'
 import { serverPresenceOf } from '../../questions/servers/reachability.ts'
@@ -59,7 +60,7 @@ function whileUnresponsive(
       from,
       until,
       symptom: 'unresponsive',
-      isConfirmed: isConfirmed || haveWritesWaited(lifecycle, from, situation),
+      isConfirmed: isConfirmed || haveWritesWaited(lifecycle, situation),
     }
   const isPodRestart = (situation.podRestarts ?? [])
     .flatMap(maintainedIn)
@@ -88,7 +89,7 @@ function whileStalled(lifecycle: ServerLifecycle, situation: Situation): ServerE
   )
   if (mayBeEffect) return undefined
   const from = at.mono - Math.max(0, at.wall - degraded.since)
-  return { from, until: at.mono, symptom: 'stalled', isConfirmed: haveWritesWaited(lifecycle, from, situation) }
+  return { from, until: at.mono, symptom: 'stalled', isConfirmed: haveWritesWaited(lifecycle, situation) }
 }
 
 /** A pause that is shorter than two deadlines shows only afterwards, as one slow response. */
@@ -101,10 +102,19 @@ function whileSlow(
   if (probeMs === undefined) return undefined
   const until = situation.at.mono - (probeMs === lastProbeMs ? slowResponseShowsMs : 0)
   const from = until - probeMs
-  return { from, until, symptom: 'slow', isConfirmed: haveWritesWaited(lifecycle, from, situation) }
+  return { from, until, symptom: 'slow', isConfirmed: haveWritesWaited(lifecycle, situation) }
 }
 
-/** Whether a leader has reported since `from` that its high watermark stands still. Lost packets of ours cannot fake that. */
-function haveWritesWaited({ kind }: ServerLifecycle, from: number, { history, judgement }: Situation): boolean {
-  return kind === 'broker' && (history.stalls.suspectedAt >= from || (judgement.stalls?.rows.length ?? 0) > 0)
+/** A healthy follower can delay a commit by 1.5 s, and on a busy cluster some partition always has a shorter standstill. */
+const minWaitMs = 2_000
+
+/**
+ * Whether the leader of a partition with this broker in its ISR reports that the high watermark stands still. Lost
+ * packets of ours cannot fake that.
+ */
+function haveWritesWaited({ kind, id }: ServerLifecycle, { history, judgement }: Situation): boolean {
+  const { partitions, stalls } = judgement
+  if (kind !== 'broker' || partitions === undefined || history.stalls.stalls?.layout !== partitions.layout) return false
+  const hasBroker = (row: number): boolean => listHas(partitions.isr, row, Number(id))
+  return stalls?.rows.some(hasBroker) === true || history.stalls.backlogs.suspected(minWaitMs).some(hasBroker)
 }

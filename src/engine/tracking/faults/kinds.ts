@@ -718,7 +718,7 @@ export const faultKinds = {
   },
   loss_unchecked: { ...note, detect: lostRecords.dataLossUnchecked, withoutBrokers: true, forStop: pastLoss },
 
-  /** It has no alert of its own, because `writes_stalled` adds up the stalls, and pages if they go on. */
+  /** It has no alert. `writes_stalled` pages only once the stalls add up to its wait. */
   stalls_recurring: {
     detect: unstable.stallsRecurring,
     severity: 'warning',

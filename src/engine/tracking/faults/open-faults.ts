@@ -82,8 +82,8 @@ function refusals(question: StopQuestion): readonly Objection[] {
 }
 
 /**
- * Whether the stop ends one running process, which is unstable, and does not rely on another unstable server. Such a
- * restart is often the repair.
+ * Whether the stop ends only unstable servers, at most one of each kind as on one host, and relies on no other unstable
+ * server. Such a restart is often the repair.
  */
 function repairsUnstableServer(question: StopQuestion): boolean {
   const { situation, stop } = question
@@ -95,7 +95,8 @@ function repairsUnstableServer(question: StopQuestion): boolean {
     kind === 'broker'
       ? reliesOn(question, Number(id))
       : (kind === 'zookeeper' ? stop.zookeepers : stop.controllers).size > 0
-  return running.length === 1 && others.length < unstable.length && !others.some(isNeeded)
+  const repairedKinds = new Set(unstable.filter((server) => !others.includes(server)).map(({ kind }) => kind))
+  return running.length > 0 && repairedKinds.size === running.length && !others.some(isNeeded)
 }
 
 /**

@@ -33,8 +33,8 @@ export function clusterUnreachable({ judgement }: Measured): Readings {
 export const smallQuorumWaitSeconds = 30
 
 /**
- * The wait of `quorum_lost` while a ZooKeeper server still serves. Without a quorum it stops serving within `syncLimit`
- * ticks, which is 4 to 15 s, and the usual wait applies from then on.
+ * The wait of `quorum_lost` while a ZooKeeper server still serves. Without a quorum, that server stops serving within
+ * `syncLimit` ticks, which is 4 to 15 s. The usual wait has passed by then, so the alert fires at that moment.
  */
 const stillServingWaitSeconds = 20
 
@@ -54,11 +54,15 @@ export function quorumLost({ view, judgement, isNeeded }: Measured): Readings {
 function ifOnlyUnanswered(ensemble: View['zookeeper'], holds: true | undefined): Partial<FaultReading> {
   const servers = [...(ensemble?.value.servers.values() ?? [])]
   const unanswered = servers.filter(({ failure }) => failure?.reason === 'hung' || failure?.reason === 'timeout')
-  const serving = servers.filter(({ state }) => state === 'leader' || state === 'follower')
+  const serving = servers.filter(
+    ({ state, syncedFollowers }) => state === 'follower' || (state === 'leader' && syncedFollowers !== 0),
+  )
   if (ensemble === undefined || unanswered.length === 0 || unanswered.length + serving.length < servers.length)
     return {}
+  // Enough servers respond again, although the leader is not among them.
   if (holds === undefined) return serving.length > 0 ? { restartsTimer: true } : {}
   if (serving.length > 0) return { waitSeconds: stillServingWaitSeconds, staysOverdue: true }
+  // No server responds. The wait begins when the last one stopped responding.
   const lastSilentAt = Math.max(...unanswered.map(({ silentSince = -Infinity }) => silentSince))
   return { from: wallOf(lastSilentAt, ensemble.at), staysOverdue: true }
 }

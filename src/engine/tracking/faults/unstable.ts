@@ -2,7 +2,13 @@
 import { parseAddressText } from '../../../model/helpers/address.ts'
 import { crashLoopOf, episodesOf } from '../../questions/servers/unstable.ts'
 import type { Situation } from '../../situation.ts'
-import { quietMs, recurrenceOf, type Recurrence, type RecurrenceRule } from '../../subjects/episodes/recurrence.ts'
+import {
+  quietMs,
+  recurrenceOf,
+  type Episode,
+  type Recurrence,
+  type RecurrenceRule,
+} from '../../subjects/episodes/recurrence.ts'
 import { instabilityOf, pauseRule, type Instability } from '../../subjects/episodes/server-episodes.ts'
 import { maxStandstillMs } from '../../subjects/partitions/stalls.ts'
 import type { ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
@@ -73,10 +79,25 @@ const stallRule: RecurrenceRule = {
   thresholds: [...pauseRule.thresholds, { count: 3, totalMs: 0, withinMs: 120_000 }, { count: 4, totalMs: 0 }],
 }
 
-/** The recent stalls of writes, if they add up to a recurring fault. Writes had waited before each stall was detected. */
-export function recurringStallsOf({ conditions, at }: Situation): Recurrence | undefined {
+/** A restarted broker can stall writes briefly when it rejoins the ISRs, usually within this time. */
+const rejoinsWithinMs = 60_000
+
+/**
+ * The recent stalls of writes, if they add up to a recurring fault. A broker's restart begins a new count, because it may
+ * have been the repair, and the stalls of a rolling restart are no fault.
+ */
+export function recurringStallsOf({ conditions, history, at }: Situation): Recurrence | undefined {
   const { periods = [] } = conditions.find(({ condition }) => condition === 'writes_stalled') ?? {}
-  const waits = periods.map(({ from, until }) => ({ from: from - maxStandstillMs, until }))
+  if (periods.length === 0) return undefined
+  const brokers = [...history.lives.values()].filter(({ kind }) => kind === 'broker')
+  const countsFrom = Math.max(...brokers.map(({ returnedAt = -Infinity }) => returnedAt)) + rejoinsWithinMs
+  const waits: Episode[] = []
+  for (const { from, until } of periods.filter((period) => period.from >= countsFrom)) {
+    // Writes had waited before the stall was detected. Waits that overlap are one stall whose reading has flickered.
+    const began = from - maxStandstillMs
+    const earlier = began <= (waits.at(-1)?.until ?? -Infinity) ? waits.pop() : undefined
+    waits.push({ from: earlier?.from ?? began, until })
+  }
   return recurrenceOf(waits, stallRule, at.mono)
 }
 

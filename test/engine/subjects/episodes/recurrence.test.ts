@@ -18,7 +18,7 @@ it.each([
   ['five of 6 s', periodic(5, 6, 20), true],
   ['seven of 3 s', periodic(7, 3, 10), true],
   ['ten of 1.5 s in 4 minutes', periodic(10, 1.5, 25), false],
-  ['six of 1.5 s in 2 minutes', periodic(6, 1.5, 20), true],
+  ['six of 1.5 s in 2 minutes', periodic(6, 1.5, 20), false],
   ['three of 10 s over more than 5 minutes', periodic(3, 10, 160), false],
   ['two long ones and a slow response', episodes([0, 25], [60, 25], [90, 1.2]), false],
 ] as const)('judges %s', (_, all, isRecurring) => {

@@ -243,9 +243,16 @@ describe('a broker that keeps pausing', () => {
     expect(cluster.repeat(3, () => cluster.pauseBroker(2, 12, 30)).kinds).toEqual(['broker_unstable'])
   })
 
-  it('is reported if only its probes are often slow', () => {
-    const cluster = watched().repeat(6, (each) => each.pass(12).respondSlowly([2], 1_500))
-    expect(cluster.pass(2).kinds).toEqual(['broker_unstable'])
+  it('is also a crash loop if its hangs end in exits', () => {
+    const cluster = pausing(6).repeat(3, (each) => each.hang(2, 3).pass(8).kill(2).pass(12).start(2).pass(8))
+    expect(cluster.kinds).toContain('broker_crash_loop')
+  })
+
+  it('is not confirmed by a stall of a partition that it does not have', () => {
+    const cluster = new Alerting({ orders: { replicas: [1, 3], minIsr: 1 }, logs: { replicas: [2, 1], minIsr: 1 } })
+    cluster.pass(15).isStalled = true
+    const { episodes } = cluster.pass(7).respondSlowly([2, 3], 2_000).store.state.history
+    expect(['broker 2', 'broker 3'].map((key) => episodes.get(key)?.episodes[0]?.isConfirmed)).toEqual([false, true])
   })
 
   it('is reported although all brokers pause, if writes stall meanwhile', () => {
@@ -390,6 +397,16 @@ describe('writes that keep stalling, with no server to blame', () => {
     expect(cluster.mayStop(3).text).toMatch(/^Not yet: .*have stalled 3 times/)
     expect(cluster.incidents).toHaveLength(1)
     expect([cluster.pass(100).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
+  })
+
+  it('are no warning if each follows the restart of a broker', () => {
+    const cluster = watched()
+    for (const id of [1, 2, 3]) {
+      cluster.takeTurn(id).restart(id, 5).isStalled = true
+      cluster.pass(6).isStalled = false
+      cluster.pass(8)
+    }
+    expect(cluster.kinds).toEqual([])
   })
 
   it.each([

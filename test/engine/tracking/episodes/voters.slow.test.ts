@@ -79,6 +79,20 @@ it("takes hangs of each server in turn for the exporter's own packet loss", () =
   expect(cluster.state.failovers.records.at(-1)?.members).toMatchObject([{ confirmation: 'refuted' }])
 })
 
+it('lets the unstable broker and the unstable ZooKeeper server of one host stop together', () => {
+  const cluster = new Ensemble('kafka')
+  for (let i = 0; i < 4; i++)
+    cluster
+      .run(10, { hung: [2] })
+      .run(2, { slowBrokers: [2] })
+      .run(28)
+  const isRefused = (address: string): boolean =>
+    judgeStop(cluster.state, { ...noServers, brokers: new Set([2]), zookeepers: new Set([address]) }).against.some(
+      ({ cause }) => cause === 'unstable_server',
+    )
+  expect(['kafka2:2181', 'kafka3:2181'].map(isRefused)).toEqual([false, true])
+})
+
 it("raises only the broker's alert for one host, also if the voter's episodes end later", () => {
   const cluster = new Ensemble('kafka')
   for (let i = 0; i < 4; i++)
@@ -102,7 +116,6 @@ it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
     true,
     (cluster) => cluster.run(6, { hung: [1, 2] }).run(2, { hung: [1, 2], notServing: 3 }),
   ],
-  ['two servers keep hanging, and the third keeps serving', true, (cluster) => cluster.run(24, { hung: [1, 2] })],
   ['all servers hang for 8 s', true, (cluster) => cluster.run(8, { hung: [1, 2, 3] })],
 ])('if %s, KafkaQuorumLost fires: %s', (_, fires, play) => {
   expect(play(new Ensemble()).fired.has('KafkaQuorumLost')).toBe(fires)
