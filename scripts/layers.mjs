@@ -106,7 +106,14 @@ const mayImport = {
 
   // The state file reuses the log follower's atomic file replacement, and net/'s deadlines for a slow disk.
   [stateFile]: [...judged, store, turns, 'collect/logs/follow/', net],
-  'outputs/metrics/': [...judged, store, 'answers/may-stop/may-stop.ts', `${status}verdict.ts`, 'outputs/alerts/'],
+  'outputs/metrics/': [
+    ...judged,
+    store,
+    'answers/may-stop/may-stop.ts',
+    'answers/may-stop/shared-turns.ts',
+    `${status}verdict.ts`,
+    'outputs/alerts/',
+  ],
   'outputs/alerts/': [...judged, store, incidentLog, stateFile, status, 'config/', net],
   'outputs/rules/': [faults, `${lifecycle}held.ts`, 'answers/advice/alert-cautions.ts', 'outputs/alerts/alert-text.ts'],
   'outputs/rules/waits.ts': verdicts,
@@ -155,7 +162,7 @@ const mayImport = {
 
   'app.ts': [
     ...['server/cluster.ts', 'server/fleet.ts', 'server/reload/', 'server/web-access.ts', 'server/web-port.ts'],
-    ...['collect/kubernetes/pods.ts', 'config/', journal, 'outputs/metrics/', 'outputs/web/'],
+    ...['server/manual.ts', 'collect/kubernetes/pods.ts', 'config/', journal, 'outputs/metrics/', 'outputs/web/'],
   ],
 
   // analyze is not part of the running exporter, but it parses the exporter's log and shares the wording of exit

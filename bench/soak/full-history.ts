@@ -4,8 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { incidentKindOf } from '../../src/answers/incidents/describe.ts'
-import { newId, type IncidentRecord } from '../../src/answers/incidents/record.ts'
-import { maxIncidentRecords } from '../../src/answers/incidents/recorder.ts'
+import { type IncidentRecord } from '../../src/answers/incidents/record.ts'
+import { newId } from '../../src/model/records/incident-ids.ts'
+import { maxIncidentRecords } from '../../src/model/records/incident-ids.ts'
 
 const recording = new URL('./incidents.json', import.meta.url)
 const intervalMs = 3_600_000

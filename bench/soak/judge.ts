@@ -1,6 +1,6 @@
 /** Judges the records of a soak: its findings, and whether heap, handles and state files are flat. */
 import { maxTopics } from '../../src/answers/incidents/availability.ts'
-import { maxIncidentRecords } from '../../src/answers/incidents/recorder.ts'
+import { maxIncidentRecords } from '../../src/model/records/incident-ids.ts'
 import { maxSegments } from '../../src/answers/incidents/timeline.ts'
 import { maxFailoverRecords as maxFailovers } from '../../src/engine/tracking/failovers/failovers.ts'
 import { hasExited, type Sample, type SoakRecord } from './records.ts'

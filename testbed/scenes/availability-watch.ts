@@ -1,6 +1,6 @@
 /** Feeds the recorder of availability a ledger directly, so that months can pass in a few steps. */
 import { AvailabilityRecorder } from '../../src/answers/incidents/availability.ts'
-import { availabilityRequestOf } from '../../src/answers/incidents/availability-query.ts'
+import { availabilityRequestOf } from '../../src/model/records/availability-query.ts'
 import type { ObservedSituation } from '../../src/answers/incidents/sample.ts'
 import type { Confirmation } from '../../src/engine/records/failovers.ts'
 import { writeStates, type PartitionHealth } from '../../src/engine/subjects/partitions/health.ts'
@@ -31,7 +31,9 @@ export class AvailabilityWatch {
 
   /** The section of the state file. */
   get saved(): string {
-    return JSON.stringify([...(availabilitySection(this.recorder).write()?.parts['availability'] as Iterable<object>)])
+    return JSON.stringify([
+      ...((availabilitySection(this.recorder).write()?.parts['availability'] ?? []) as Iterable<object>),
+    ])
   }
 
   lists(names: readonly string[], writes: number = writeStates.ok): this {

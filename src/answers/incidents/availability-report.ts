@@ -7,8 +7,9 @@ import type {
   TopicAvailability,
 } from '../../model/records/availability.ts'
 import type { UnprovenTopics } from '../../engine/subjects/partitions/unproven-topics.ts'
-import { dayMs, dayOf, notKeptMsIn, observedMsIn, type Calendar } from './calendar.ts'
-import { maxListedTopics, recentDays } from './availability-query.ts'
+import { notKeptMsIn, observedMsIn, type Calendar } from './calendar.ts'
+import { dayMs, dayOf } from '../../model/time/days.ts'
+import { maxListedTopics, recentDays } from '../../model/records/availability-query.ts'
 import { shared, withoutUnconfirmed, type TopicDays } from './topic-days.ts'
 
 export interface SavedAvailability {

@@ -20,7 +20,8 @@ import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
 import type { Confirmation } from '../../engine/records/failovers.ts'
 import { isFinal, isPresumedReal } from '../../engine/tracking/failovers/confirmation.ts'
 import { availabilityOf, type SavedAvailability } from './availability-report.ts'
-import { datesIn, dayOf, daysAt, newCalendar, type Calendar } from './calendar.ts'
+import { datesIn, daysAt, newCalendar, type Calendar } from './calendar.ts'
+import { dayOf } from '../../model/time/days.ts'
 import type { ObservedSituation } from './sample.ts'
 import {
   adding,

@@ -4,9 +4,7 @@
  * while the clock is wrong is filed under the wrong date, and the true date shows it as not observed.
  */
 import type { DayRange } from '../../model/records/availability.ts'
-
-export const dayMs = 86_400_000
-export const dayOf = (time: number): number => Math.floor(time / dayMs)
+import { dayMs, dayOf } from '../../model/time/days.ts'
 
 /**
  * How many dates are kept. On 31 August, July and August have 62. The rest is room for the dates of a wrong clock. The

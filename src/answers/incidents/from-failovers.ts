@@ -3,12 +3,12 @@ import { count, durationText } from '../../model/text/text.ts'
 import {
   isPlanned,
   minImpactMs,
-  newId,
   noDataLossRecord,
   noImpactRecord,
   sumOfDataLoss,
   type IncidentRecord,
 } from './record.ts'
+import { newId } from '../../model/records/incident-ids.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import type { Failover } from '../../engine/records/failovers.ts'
 

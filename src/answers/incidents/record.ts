@@ -303,19 +303,3 @@ export function longestRuns(runs: readonly ImpactRun[]): readonly ImpactRun[] {
   const longestFirst = runs.toSorted((a, b) => lengthOf(b) - lengthOf(a))
   return worstStates.flatMap((severity) => longestFirst.find((run) => run.severity === severity) ?? [])
 }
-
-/** The start in UTC, such as `20261226-031204`, with a suffix if another incident already has that id. */
-export function newId(from: number, others: readonly IncidentRecord[]): string {
-  const time = new Date(from).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')
-  const taken = new Set(others.flatMap(({ id, aliases }) => [id, ...aliases]))
-  let id = time
-  for (let number = 2; taken.has(id); number++) id = `${time}-${number}`
-  return id
-}
-
-/** The time that an id from `newId` names. undefined for any other text. */
-export function startOfId(id: string): number | undefined {
-  const iso = id.replace(/^(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:-\d+)?$/, '$1-$2-$3T$4:$5:$6Z')
-  const start = iso === id ? Number.NaN : Date.parse(iso)
-  return Number.isNaN(start) ? undefined : start
-}

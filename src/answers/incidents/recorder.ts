@@ -21,7 +21,8 @@ import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { dataLossBetween } from './events.ts'
 import { alertNames, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
 import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../../engine/tracking/ledger/ledger.ts'
-import { lengthOf, maxItems, newId, type IncidentRecord, type Period } from './record.ts'
+import { lengthOf, maxItems, type IncidentRecord, type Period } from './record.ts'
+import { maxIncidentRecords, newId } from '../../model/records/incident-ids.ts'
 import { awaitsNextRestart, continuesRollingRestart, joined } from './rolling-restart.ts'
 import { sampleOf, type ObservedSituation, type ImpactSample } from './sample.ts'
 import { simultaneousWithinMs } from './story.ts'
@@ -30,8 +31,7 @@ import { readingsOf, TimelineRecorder, timelineMs, type StoredRow } from './time
 import { nextWarnings, warningsBefore, type AlertReading } from './warnings.ts'
 
 export const retentionMs = 30 * 86_400_000
-/** These two bound the state file and the heap, however often the cluster fails. */
-export const maxIncidentRecords = 300
+/** Bounds the state file and the heap if incidents are large. */
 const maxRecordBytes = 4 * 1024 * 1024
 
 /**

@@ -1,5 +1,5 @@
 /** One topic's availability in the usual periods, for its page, its JSON and `status --topic`. */
-import { namedPeriods } from '../../answers/incidents/availability-query.ts'
+import { namedPeriods } from '../../model/records/availability-query.ts'
 import type { Availability, AvailabilityQuery } from '../../model/records/availability.ts'
 import { availabilityJson, figuresJson, type FiguresJson } from './availability-json.ts'
 

@@ -32,7 +32,8 @@ import {
   type ImpactRun,
   type TestPeriod,
 } from '../../answers/incidents/record.ts'
-import { maxIncidentRecords, type IncidentRecorder, type SavedProgress } from '../../answers/incidents/recorder.ts'
+import { type IncidentRecorder, type SavedProgress } from '../../answers/incidents/recorder.ts'
+import { maxIncidentRecords } from '../../model/records/incident-ids.ts'
 import type { StoredRow } from '../../answers/incidents/timeline.ts'
 import type { Section } from './file.ts'
 import { savedFailure } from './failed-server.ts'

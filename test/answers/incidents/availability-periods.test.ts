@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { availabilityRequestOf, dateOf } from '../../../src/answers/incidents/availability-query.ts'
+import { availabilityRequestOf, dateOf } from '../../../src/model/records/availability-query.ts'
 import { writeStates } from '../../../src/engine/subjects/partitions/health.ts'
 import { percentText } from '../../../src/outputs/report/availability-text.ts'
 import { AvailabilityWatch, day, hour, watchedWinter } from '../../../testbed/scenes/availability-watch.ts'

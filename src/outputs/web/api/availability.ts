@@ -1,5 +1,5 @@
 /** Answers a request for the availability in a period, for `/api/v1/availability` and for the page. */
-import { availabilityRequestOf } from '../../../answers/incidents/availability-query.ts'
+import { availabilityRequestOf } from '../../../model/records/availability-query.ts'
 import { availabilityJson, type AvailabilityJson } from '../../report/availability-json.ts'
 import type { WebDeps } from '../contract.ts'
 

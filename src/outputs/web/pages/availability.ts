@@ -1,5 +1,5 @@
 /** The page `/availability`: the figures of the cluster or of one topic for a period, and a form to choose another. */
-import { namedPeriods, usualListedTopics } from '../../../answers/incidents/availability-query.ts'
+import { namedPeriods, usualListedTopics } from '../../../model/records/availability-query.ts'
 import { pagingOf } from '../../../model/helpers/paging.ts'
 import { joinHtml, markup, type Html } from '../../../model/text/html.ts'
 import { figuresHtml, topicsHtml } from '../../report/availability.ts'

@@ -1,7 +1,7 @@
 /** The routes that people open in a browser. Each one renders a view inside the layout. */
 import type { Request, RequestHandler, Response } from 'express'
 import { markup } from '../../../model/text/html.ts'
-import { usualListedTopics } from '../../../answers/incidents/availability-query.ts'
+import { usualListedTopics } from '../../../model/records/availability-query.ts'
 import { incidentMarkdown } from '../../report/markdown.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
 import { knownNames } from '../../../answers/topics/search.ts'
@@ -46,7 +46,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
     page('/search', 'search', ({ links, query }) => searchView(deps, links, query)),
     page('/risks', 'risks', ({ links }) => risksView(deps, links)),
     page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),
-    ...manualViews(deps).map(({ path, view }) => page(path, 'runbook', view)),
+    ...manualViews(deps).map(({ path, content }) => page(path, 'runbook', content)),
   ]
 }
 

@@ -30,9 +30,9 @@ export function manualViews({ runbook, manual }: Pick<WebDeps, 'runbook' | 'manu
   if (runbook === undefined) return []
   const pages = [...(manual ?? [])].map(([path, markdown]) => ({
     path: `/docs/${path}`,
-    view: () => pageView(path, markdown, manual),
+    content: () => pageView(path, markdown, manual),
   }))
-  return [{ path: '/runbook', view: () => runbookView(runbook, manual) }, ...pages]
+  return [{ path: '/runbook', content: () => runbookView(runbook, manual) }, ...pages]
 }
 
 export function runbookView(markdown: string, manual?: Manual): PageContent {

@@ -1,6 +1,5 @@
 /** Says why the exporter may have no incident with an id. An id is the incident's start, which narrows the reasons down. */
-import { maxIncidentRecords } from '../../../answers/incidents/recorder.ts'
-import { startOfId } from '../../../answers/incidents/record.ts'
+import { maxIncidentRecords, startOfId } from '../../../model/records/incident-ids.ts'
 import type { Incident } from '../../../model/records/incident.ts'
 import { stripDays } from '../../report/history.ts'
 import { momentText, utc } from '../../report/time.ts'

@@ -67,7 +67,7 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
     { path: '/', handler: overview },
     { path: '/search', handler: searchAll },
     { path: '/api/v1/status', handler: json },
-    ...manualViews(deps).map(({ path, view }) => manualPage(path, view)),
+    ...manualViews(deps).map(({ path, content }) => manualPage(path, content)),
   ]
 }
 

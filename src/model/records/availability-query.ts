@@ -1,6 +1,6 @@
 /** Reads which availability a user asks for. The page, the API and the command take the same parameters. */
-import type { AvailabilityQuery, DayRange } from '../../model/records/availability.ts'
-import { dayMs, dayOf } from './calendar.ts'
+import type { AvailabilityQuery, DayRange } from './availability.ts'
+import { dayMs, dayOf } from '../time/days.ts'
 
 /** The most topics that one report lists. */
 export const maxListedTopics = 1_000
