@@ -20,7 +20,7 @@ observed. The sources are simulated, so handles are only timers and file request
 
   npm run bench -- month [--days N] [--mode zookeeper|kraft|elr]
 
-  --days N     default 48: incidents and availability fill for 30 days, and only the days after that can be flat
+  --days N     default 84: incidents fill for 30 days and availability for 66, and only the days after that can be flat
   --mode MODE  default elr`
 
 interface Sample extends Resources {
@@ -74,7 +74,7 @@ async function run(dayCount: number, mode: Setup['mode'], stateFile: string): Pr
 
 const { values } = parseArgs({
   options: {
-    days: { type: 'string', default: '48' },
+    days: { type: 'string', default: '84' },
     mode: { type: 'string', default: 'elr' },
     help: { type: 'boolean' },
   },

@@ -11,7 +11,7 @@ type TimedSample = Sample & { readonly seconds: number }
 
 /**
  * The histories in a state file that may grow for the whole run, each with its bound. The failovers fill in about 40
- * minutes, a timeline in 100, and deleted topics stay for 30 days. A history leaks if it passes its bound, or if its
+ * minutes, a timeline in 100, and deleted topics stay for 66 days. A history leaks if it passes its bound, or if its
  * entries grow. Whatever is not listed here must be flat.
  */
 const histories = [
