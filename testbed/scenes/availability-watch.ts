@@ -15,6 +15,7 @@ export const day = 24 * hour
 export class AvailabilityWatch {
   /** Whether the current incident is maintenance so far. */
   isMaintenance = false
+  hidesTopics = false
   confirmation: Confirmation | undefined
   recorder = new AvailabilityRecorder(() => this.isMaintenance)
   #wall: number
@@ -104,7 +105,8 @@ export class AvailabilityWatch {
       closedMs: closedMs ?? this.#ledger.closedMs,
       unwritable: { ...unwritable, cluster },
     }
-    const situation = { at: { wall: this.#wall }, ledger: this.#ledger, judgement: {} } as ObservedSituation
+    const judgement = { hidesTopics: this.hidesTopics, access: {} }
+    const situation = { at: { wall: this.#wall }, ledger: this.#ledger, judgement } as ObservedSituation
     this.recorder.observe(situation, this.confirmation)
     return this
   }

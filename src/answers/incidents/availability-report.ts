@@ -87,6 +87,7 @@ export function availabilityOf(saved: SavedAvailability, query: AvailabilityQuer
     detailedSince: observedAfter(saved.cluster.appearedAt) < observedAfter(0) ? calendar.detailedSince : undefined,
     observedMs,
     notKeptMs: Math.min(until - from - observedMs, notKeptMsIn(calendar, from, until)),
+    mayLackTopics: (calendar.hidTopicsAt ?? -Infinity) >= from,
     cluster: figuresOf(saved.cluster),
     topics,
     offset: Math.min(offset, total),

@@ -88,12 +88,14 @@ export class AvailabilityRecorder {
     const calendar = this.#advance(at.wall)
     const before = this.#ledger
     const observedMs = calendar.observedMs + Math.round(ledger.now) - Math.round(before.now)
-    this.#calendar = { ...calendar, observedMs, doubt: unconfirmed ?? unconfirmedBefore }
+    const hidesTopics = judgement.hidesTopics || (judgement.access.hiddenTopics ?? 0) > 0
+    const hidTopicsAt = hidesTopics ? at.wall : calendar.hidTopicsAt
+    this.#calendar = { ...calendar, observedMs, hidTopicsAt, doubt: unconfirmed ?? unconfirmedBefore }
     this.#ledger = ledger
     if (unconfirmed === undefined) this.#resolveUnconfirmed(confirmation)
     const health = ledger.recorded?.health
-    if (health === undefined || health === before.recorded?.health) return
-    const unproven = unprovenTopics(health)
+    if (health === undefined) return
+    const unproven = unprovenTopics(health, judgement.underReplicated === 0 ? undefined : judgement.partitions)
     const hasOtherTopics = health.layout !== before.recorded?.health.layout
     if (hasOtherTopics || unproven !== this.#unproven) this.#post()
     this.#unproven = unproven

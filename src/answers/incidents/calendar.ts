@@ -24,6 +24,8 @@ export interface Calendar {
   readonly observedMs: number
   /** Each change of the date, with the value of `observedMs` at that moment. A date repeats if the clock was set back. */
   readonly days: readonly (readonly [day: number, observedMs: number])[]
+  /** The last time at which ACLs hid topics from the exporter, or may have done so (Unix ms). */
+  readonly hidTopicsAt?: number | undefined
   readonly doubt?: 'probable' | 'improbable' | undefined
 }
 

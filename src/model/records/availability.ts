@@ -32,7 +32,9 @@ export interface Availability {
   readonly observedMs: number
   /** The part of the period that is not in `observedMs` because the exporter has dropped these days. */
   readonly notKeptMs: number
-  /** The cluster is available while all partitions of all topics take writes. */
+  /** ACLs may have hidden topics from the exporter since `from`. No figure includes those. */
+  readonly mayLackTopics: boolean
+  /** The cluster is available while all partitions take writes, except those that never can (`isNeverWritable`). */
   readonly cluster: AvailabilityFigures
   /** User topics first, the least available first. */
   readonly topics: readonly TopicAvailability[]

@@ -11,6 +11,7 @@ export interface AvailabilityJson {
   readonly unobservedSeconds: number
   /** A part of `unobservedSeconds`. */
   readonly notKeptSeconds: number
+  readonly mayLackTopics: boolean
   readonly cluster: FiguresJson
   readonly topics: readonly TopicAvailabilityJson[]
   readonly offset: number
@@ -45,6 +46,7 @@ export function availabilityJson(availability: Availability): AvailabilityJson {
     observedSeconds: observedMs / 1_000,
     unobservedSeconds: (until - from - observedMs) / 1_000,
     notKeptSeconds: availability.notKeptMs / 1_000,
+    mayLackTopics: availability.mayLackTopics,
     cluster: figuresJson(availability.cluster),
     topics: topics.map(({ topic, isInternal, isDeleted, isNeverWritable, ...figures }) => {
       return { topic, isInternal, isDeleted, isNeverWritable, ...figuresJson(figures) }

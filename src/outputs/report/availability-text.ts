@@ -64,19 +64,21 @@ export function figuresLine(figures: FiguresJson, { maintenance }: Pick<Availabi
   return parts.filter((part) => part !== false).join('; ')
 }
 
-/** Why a part of the period has no figures. */
-export function coverageNotes({ countedSince, detailedSince, notKeptSeconds }: AvailabilityJson): readonly string[] {
+/** What the figures leave out, and why. */
+export function coverageNotes(availability: AvailabilityJson): readonly string[] {
+  const { countedSince, detailedSince, notKeptSeconds, mayLackTopics } = availability
   const moment = (time: string): string => momentText(Date.parse(time), utc)
   return [
     countedSince !== null && `Counting began ${moment(countedSince)}, and includes no earlier incident.`,
     notKeptSeconds >= 1 && `No longer kept, and so shown as not observed: ${timeText(notKeptSeconds)}.`,
     detailedSince !== null &&
       `Until ${moment(detailedSince)}, an earlier release recorded only the topics. For that time the cluster has no figure, and maintenance counts as downtime.`,
+    mayLackTopics && "ACLs may hide topics from the exporter. The cluster's figure does not include those.",
   ].filter((note) => note !== false)
 }
 
 export const definition =
-  'A topic is available while all its partitions take writes with acks=all, and the cluster while all topics do. Time that was not observed counts as neither up nor down.'
+  'A topic is available while all its partitions take writes with acks=all, and the cluster while all topics do. A topic whose min ISR has always been above its replication factor is left out. Time that was not observed counts as neither up nor down.'
 
 export const maintenanceText = ({ maintenance }: AvailabilityJson): string =>
   maintenance === 'excluded' ? 'without maintenance' : 'with maintenance'

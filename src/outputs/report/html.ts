@@ -41,6 +41,8 @@ export interface HtmlOptions extends ReportOptions {
   readonly hrefs?: Hrefs | undefined
   /** Links and buttons, shown below the summary. */
   readonly actions?: readonly Html[] | undefined
+  /** Shown below the table of topics if that does not list them all. */
+  readonly moreTopicsLink?: Html | undefined
 }
 
 interface Context {
@@ -66,7 +68,8 @@ export function incidentHtml(incident: Incident, now: number, options: HtmlOptio
   const context = { incident, now, zone: options.zone ?? utc, level: options.headingLevel ?? 1 }
   const faults = amountsCard(context, 'Faults, in the order seen', 'faults', faultsTable(incident, context.zone))
   const lost = amountsCard(context, 'Data loss', 'lost', lostRecordsTable(incident, options.hrefs))
-  const topics = amountsCard(context, 'Topics', 'topics', topicsTable(incident, options.hrefs))
+  const moreTopics = incident.moreTopics > 0 && options.moreTopicsLink
+  const topics = amountsCard(context, 'Topics', 'topics', topicsTable(incident, options.hrefs), moreTopics)
   const groups = amountsCard(context, 'Consumer groups', 'groups', groupsTable(incident, options.hrefs))
   const parts = [
     headOf(context, options),
@@ -169,8 +172,8 @@ const quiet = (text: string): Html => markup`<p class="ir-quiet">${text}</p>`
 
 const amountOf = (amount: string): Html => markup`<span class="ir-amount">${amount}</span>`
 
-function amountsCard(context: Context, heading: string, id: string, amounts: AmountTable): Part {
-  return amounts.rows.length > 0 && card(context, heading, amountsHtml(`${id}-${context.incident.id}`, amounts))
+function amountsCard(context: Context, heading: string, id: string, amounts: AmountTable, end?: HtmlValue): Part {
+  return amounts.rows.length > 0 && card(context, heading, [amountsHtml(`${id}-${context.incident.id}`, amounts), end])
 }
 
 export function amountsHtml(id: string, { header, rows, notes }: AmountTable): HtmlValue {

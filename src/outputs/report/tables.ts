@@ -78,7 +78,7 @@ export const groupsTable = (incident: Incident, hrefs?: Hrefs): AmountTable => (
     amounts: [measured(stalledMs)],
   })),
   notes: [
-    ...notListed(incident.moreGroups, 'group'),
+    ...(incident.moreGroups > 0 ? [`Not listed, and not recorded: ${count(incident.moreGroups, 'more group')}.`] : []),
     'Time during which the group could not commit, or one of its partitions took no writes.',
   ],
 })

@@ -35,6 +35,7 @@ const calendarRow = z.object({
   moreDays: calendarDays.default([]),
   doubt: z.enum(['probable', 'improbable']).optional(),
   detailedSince: amount.optional(),
+  hidTopicsAt: amount.optional(),
   cluster: savedDays.optional(),
 })
 
@@ -67,7 +68,7 @@ function* rowsOf({ calendar, cluster, topics }: SavedAvailability): Generator<ob
 }
 
 function savedOf(first: z.infer<typeof calendarRow>, rows: z.infer<typeof topicRows>): SavedAvailability {
-  const { since, now, wall, observedMs, doubt, detailedSince = wall } = first
+  const { since, now, wall, observedMs, doubt, hidTopicsAt, detailedSince = wall } = first
   const shiftDays = Math.round((wall - now) / dayMs)
   const dateOf = (day: number): number => Math.max(0, day + shiftDays)
   const parseDay = shared((text: string): TopicDay => {
@@ -85,7 +86,7 @@ function savedOf(first: z.infer<typeof calendarRow>, rows: z.infer<typeof topicR
   const { cluster = { appearedAt: observedMs, days: '' } } = first
   const days = [...first.moreDays, ...first.days].map(([day, ms]) => [dateOf(day), ms] as const)
   return {
-    calendar: { since: Math.max(0, Math.round(since + wall - now)), detailedSince, wall, observedMs, days, doubt },
+    calendar: { since: Math.max(0, Math.round(since + wall - now)), detailedSince, wall, observedMs, days, hidTopicsAt, doubt },
     cluster: { appearedAt: cluster.appearedAt, isInternal: false, days: daysOf(cluster) },
     topics: rows.map((row) => {
       return { names: row.names, appearedAt: row.appearedAt, isInternal: row.isInternal, days: daysOf(row) }

@@ -197,6 +197,15 @@ describe('over days', () => {
     expect(watch.incident(new Map([['a', hour]])).of('a')).toMatchObject({ maintenanceMs: 2 * hour })
   })
 
+  it('says that ACLs may have hidden topics, except for a period that began afterwards', () => {
+    const watch = afterOutage()
+    expect(watch.report()?.mayLackTopics).toBe(false)
+    watch.hidesTopics = true
+    watch.pass(hour).hidesTopics = false
+    expect(watch.passDays(1).restart(0).report(firstDay)?.mayLackTopics).toBe(true)
+    expect(watch.report('from=2026-01-02')?.mayLackTopics).toBe(false)
+  })
+
   it('pages through all topics', () => {
     const watch = watchedWinter()
     const pages = [0, 2, 4].map((offset) => watch.report(`period=last-month&limit=2&offset=${offset}`))

@@ -35,6 +35,24 @@ describe('on a cluster', () => {
     expect(figures).toMatchObject({ unwritableMs: (cluster.truth.get('orders') ?? 0) * 1_000, maintenanceMs: 0 })
   })
 
+  it('counts an under-replicated topic as not observed while its min ISR is unknown, and only then', () => {
+    const topics = { known: { replicas: [1, 2, 3], minIsr: 2 }, unknown: { replicas: [1, 2, 3], minIsr: 0 } }
+    const cluster = watchedCluster(topics).stop(3).pass(10)
+    const observed = () => {
+      const { cluster: whole, topics: rows = [] } = cluster.log.recorder.availability.report() ?? {}
+      const msOf = (name: string) => rows.find(({ topic }) => topic === name)?.observedMs ?? 0
+      return [whole?.observedMs ?? 0, msOf('known'), msOf('unknown')]
+    }
+    const addedIn = (seconds: number) => {
+      const before = observed()
+      cluster.pass(seconds)
+      return observed().map((ms, i) => ms - (before[i] ?? 0))
+    }
+    expect(addedIn(10)).toEqual([0, 10_000, 0])
+    cluster.start(3).pass(10)
+    expect(addedIn(10)).toEqual([10_000, 10_000, 10_000])
+  })
+
   it('takes unconfirmed downtime back from the cluster too', () => {
     const cluster = watchedCluster()
     cluster.hidden = [1, 2, 3]

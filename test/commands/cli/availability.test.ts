@@ -36,6 +36,7 @@ it('prints the cluster, and then the least available topics', async () => {
     Not listed: 1 more topic. See --offset=2, --limit or --topic.
 
     A topic is available while all its partitions take writes with acks=all, and the cluster while all topics do.
+    A topic whose min ISR has always been above its replication factor is left out.
     Time that was not observed counts as neither up nor down.
     "
   `)

@@ -25,6 +25,7 @@ const availability = {
   countedSince: undefined,
   detailedSince: undefined,
   notKeptMs: 0,
+  mayLackTopics: false,
   cluster: amounts,
   offset: 0,
   observedMs: 1.7e9,

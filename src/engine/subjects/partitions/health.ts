@@ -373,7 +373,7 @@ function previousRow(rowsBefore: Int32Array | undefined, row: number): number {
 }
 
 /** Whether a partition is under-replicated and its min.insync.replicas is unknown, so that it may be under min ISR. */
-function mayBeUnderMinIsr(partitions: Partitions, row: number, minIsr: MinIsrValues): boolean {
+export function mayBeUnderMinIsr(partitions: Partitions, row: number, minIsr: MinIsrValues): boolean {
   return isUnderReplicated(partitions, row) && neededInSync(minIsr, partitions, row) <= minIsrUnknown
 }
 

@@ -9,6 +9,7 @@ import { availabilityJson, type AvailabilityJson } from '../../report/availabili
 import { coverageNotes, definition, figuresLine } from '../../report/availability-text.ts'
 import { incidentList, incidentStrip, stripDays } from '../../report/history.ts'
 import { incidentHtml } from '../../report/html.ts'
+import { dateText, utc } from '../../report/time.ts'
 import { topicImpactText } from '../../report/topic-impact-text.ts'
 import { incidentsOfTopic } from '../../report/topic-incidents.ts'
 import { topicIn, topicIncidentJson } from '../api/topics.ts'
@@ -83,5 +84,7 @@ export function incidentView(incident: Incident, now: number, cluster?: string, 
   ]
   const hrefs = { topic: (name: string) => topicHref(name, '../'), group: (id: string) => groupHref(id, '../') }
   const linkOf = links && ((alert: string) => runbookLink(alert, links))
-  return incidentHtml(incident, now, { actions, cluster, hrefs, runbookLink: linkOf })
+  const days = { from: dateText(incident.from, utc), to: dateText(incident.until ?? now, utc) }
+  const moreTopicsLink = markup`<p><a href="../${availabilityHref(days)}#topics">All topics, with their time without writes on these days</a></p>`
+  return incidentHtml(incident, now, { actions, cluster, hrefs, moreTopicsLink, runbookLink: linkOf })
 }

@@ -43,3 +43,9 @@ it.each(['/incidents', '/api/v1/incidents'])('%s gives the availability of one t
   expect(text).toMatch(/[>"]logs[<"]/)
   expect(text).not.toContain('__consumer_offsets')
 })
+
+it.each([0, 200])('a report with %i unlisted topics links to the availability of its days', async (moreTopics) => {
+  const app = request(routes(depsWith({ incident: () => ({ ...totalOutage(), moreTopics }) })))
+  const link = /"\.\.\/availability\?from=([\d-]{10})&amp;to=\1#topics"/
+  expect(link.test((await app.get('/incidents/1')).text)).toBe(moreTopics > 0)
+})
