@@ -84,6 +84,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     limits: onBuild('bench/limits.ts', 'memory, scrapes and verdicts of one large cluster'),
     logs: onSource('bench/logs.ts', 'throughput of the log parser'),
     month: onSource('bench/month.ts', 'growth over a simulated month'),
+    availability: onBuild('bench/availability.ts', 'the page, the route and the command for last month'),
     page: onSource('bench/page.ts', 'time and size of each page'),
     forecasts: onSource('bench/forecasts.ts', 'the list of what is coming, while every disk fills up'),
     peers: onBuild('bench/peers.ts', 'this exporter and kafka_exporter on a real cluster'),

@@ -194,7 +194,7 @@ export function statementsOf(incident: Incident, now: number, zone: TimeZone, cl
 export function timesOf(incident: Incident, now: number, zone: TimeZone): Statement[] {
   const { worst } = incident
   return statements({
-    'Worst moment': worst && `${capitalize(spanText(worst, incident, zone))}. ${worst.text}.`,
+    'Worst moment': worst && `${worst.text} (${spanText(worst, incident, zone)}).`,
     'Clients affected': periodsText(incident, now, zone),
     'Whole incident': `${capitalize(wholeLengthText(incident, now))}.`,
   })
