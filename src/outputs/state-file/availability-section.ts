@@ -86,7 +86,15 @@ function savedOf(first: z.infer<typeof calendarRow>, rows: z.infer<typeof topicR
   const { cluster = { appearedAt: observedMs, days: '' } } = first
   const days = [...first.moreDays, ...first.days].map(([day, ms]) => [dateOf(day), ms] as const)
   return {
-    calendar: { since: Math.max(0, Math.round(since + wall - now)), detailedSince, wall, observedMs, days, hidTopicsAt, doubt },
+    calendar: {
+      since: Math.max(0, Math.round(since + wall - now)),
+      detailedSince,
+      wall,
+      observedMs,
+      days,
+      hidTopicsAt,
+      doubt,
+    },
     cluster: { appearedAt: cluster.appearedAt, isInternal: false, days: daysOf(cluster) },
     topics: rows.map((row) => {
       return { names: row.names, appearedAt: row.appearedAt, isInternal: row.isInternal, days: daysOf(row) }

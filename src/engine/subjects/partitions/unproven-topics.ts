@@ -19,7 +19,8 @@ export const unprovenTopics = memoize(findUnprovenTopics)
 function findUnprovenTopics({ layout, writes }: PartitionHealth, table: PartitionTable | undefined): UnprovenTopics {
   const topics = new Map<string, 'unknown' | 'never'>()
   for (let row = 0; table?.layout === layout && row < writes.length; row++) {
-    if (mayBeUnderMinIsr(table, row, table.minIsr)) topics.set(layout.topics[layout.topicOf[row] ?? -1]?.name ?? '', 'unknown')
+    if (mayBeUnderMinIsr(table, row, table.minIsr))
+      topics.set(layout.topics[layout.topicOf[row] ?? -1]?.name ?? '', 'unknown')
   }
   for (const reason of ['unknown', 'never'] as const) {
     const state = writeStates[reason]
