@@ -53,14 +53,14 @@ export function availabilityOf(saved: SavedAvailability, query: AvailabilityQuer
     }
   }
 
-  const groups = saved.topics.map(({ names, ...topic }) => {
+  // A period that includes today lists a topic as soon as it is created.
+  const includesToday = days.lastDay >= dayOf(present.now)
+  const groups = saved.topics.map((topic) => {
     const figures = figuresOf(topic)
-    const isListed = (name: string): boolean =>
-      present.deleted.has(name) ? figures.unwritableMs + figures.maintenanceMs > 0 : observedAfter(topic.appearedAt) > 0
-    // A period that includes today lists a topic as soon as it is created.
-    const isNew = (name: string): boolean => days.lastDay >= dayOf(present.now) && !present.deleted.has(name)
-    const listed = names.filter((name) => present.listsAll || isListed(name) || isNew(name))
-    return { names: listed, isInternal: topic.isInternal, figures }
+    const hadDowntime = figures.unwritableMs + figures.maintenanceMs > 0
+    const existed = includesToday || observedAfter(topic.appearedAt) > 0
+    const names = topic.names.filter((name) => present.listsAll || (present.deleted.has(name) ? hadDowntime : existed))
+    return { names, isInternal: topic.isInternal, figures }
   })
   groups.sort(
     (a, b) =>
@@ -97,13 +97,13 @@ export function availabilityOf(saved: SavedAvailability, query: AvailabilityQuer
 
 /** Counts what is still undecided as it stands: unconfirmed downtime, and the kind of the current incident. */
 function sumsOf({ days }: TopicDays, { firstDay, lastDay }: DayRange, isOutage: boolean, isMaintenance: boolean) {
-  const sums = { unwritableMs: 0, unobservedMs: 0, maintenanceMs: 0 }
+  let [unwritableMs, unobservedMs, maintenanceMs] = [0, 0, 0]
   for (const entry of days) {
     if (entry[0] < firstDay || entry[0] > lastDay) continue
     const day = withoutUnconfirmed(entry, isOutage)
-    sums.unwritableMs += day[1]
-    sums.unobservedMs += day[2]
-    sums.maintenanceMs += day[4] + (isMaintenance ? day[5] : 0)
+    unwritableMs += day[1]
+    unobservedMs += day[2]
+    maintenanceMs += day[4] + (isMaintenance ? day[5] : 0)
   }
-  return sums
+  return { unwritableMs, unobservedMs, maintenanceMs }
 }
