@@ -32,7 +32,11 @@ async function restartedAfter(probes: Liveness, seconds: number, awayMs = 5_000)
   return watch(second, killed, 12)
 }
 
-const waitIn = (store: TestStore) => statusIn(store).nextSteps[0]?.notBeforeSeconds
+function waitIn(store: TestStore): number | undefined {
+  const start = statusIn(store).nextSteps.find(({ action }) => action === 'start')
+  expect(start).toBeDefined()
+  return start?.notBeforeSeconds
+}
 
 // The session ends at most 25 s after the last response: the timeout of 18 s, and ZooKeeper's delay.
 it.each([
