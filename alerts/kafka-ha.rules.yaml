@@ -250,6 +250,22 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ print $labels.log_dir | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a volume will fill within an hour, by its growth in the last 15 minutes and in the last 2.
+  # Default wait: 10 s.
+  - alert: KafkaDiskAlmostFull
+    expr: |-
+      max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (
+        kafka_ha_alert_firing_text_id{alertname="KafkaDiskAlmostFull"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaDiskAlmostFull"}[5m])
+      ) > 0
+      unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (kafka_ha_alert_state{alertname="KafkaDiskAlmostFull"} or last_over_time(kafka_ha_alert_state{alertname="KafkaDiskAlmostFull"}[2m]) > 0) == 0
+      unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) (last_over_time(kafka_ha_alert_planned{alertname="KafkaDiskAlmostFull"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaDiskAlmostFull"}[2m]) == 1)
+    labels: *critical
+    annotations:
+      summary: A broker's disk will be full within an hour.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker's disk will be full within an hour. (broker={{ $labels.broker }}, log_dir={{ print $labels.log_dir | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+      <<: *texts
+
   # The exporter fires this when brokers respond, but the exporter cannot read their state.
   # Default wait: 75 s.
   # The last part is for an exporter whose probes have stalled, so that it decides nothing. Its value 0 has no text.
@@ -528,7 +544,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}
       <<: *texts
 
-  # The exporter fires this when a volume will fill within 45 minutes, or its free space is below both 1 GiB and 5 %.
+  # The exporter fires this when a volume will fill within a day, or its free space is below both 1 GiB and 5 %.
   # Default wait: 5 min.
   - alert: KafkaDiskFullSoon
     expr: |-

@@ -56,6 +56,7 @@ alerts:
   - KafkaRecordsTruncated
   - KafkaCanaryRecordsLost
   - KafkaLogDirOffline
+  - KafkaDiskAlmostFull
   - KafkaHaBlind
   - KafkaBrokerDown
   - KafkaBrokerUnregistered
@@ -439,6 +440,30 @@ groups:
           plainExpr: |-
             max by (@cluster@, broker, log_dir) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaLogDirOffline"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaLogDirOffline"}[5m])
+            ) > 0
+        - alert: KafkaDiskAlmostFull
+          expr: |-
+            max by (@cluster@, broker, log_dir) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaDiskAlmostFull"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskAlmostFull"}[5m])
+            ) > 0
+            unless on (@cluster@, broker, log_dir) max by (@cluster@, broker, log_dir) (kafka_ha_alert_state{@selector,@alertname="KafkaDiskAlmostFull"} or last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaDiskAlmostFull"}[2m]) > 0) == 0
+            unless on (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaDiskAlmostFull"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskAlmostFull"}[2m]) == 1)
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: A broker's disk will be full within an hour.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker''s disk will be full within an hour. (broker={{ $labels.broker }}, log_dir={{ print $labels.log_dir | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          plainExpr: |-
+            max by (@cluster@, broker, log_dir) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaDiskAlmostFull"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskAlmostFull"}[5m])
             ) > 0
         - alert: KafkaHaBlind
           expr: |-
