@@ -40,7 +40,7 @@ function producerIds(): AnyPanel {
     title: 'New producer ids a second',
     description:
       'Each new idempotent producer takes an id, which brokers keep on the heap. KafkaProducerIdFlood fires above 20 a second for 9 minutes.',
-    emptyText: "Not checked: needs ZooKeeper, or the controllers' logs",
+    emptyText: 'Not checked without ZooKeeper or controller logs',
     queries: [[maxOf('kafka_ha_producer_ids_per_second'), 'producer ids']],
   })
 }

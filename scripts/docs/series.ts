@@ -5,7 +5,7 @@ import { table, withParts } from './markdown.ts'
  * The number of series for each partition, topic and so on. The numbers for a broker and for the cluster vary with
  * Kafka's version and mode.
  */
-export const byDefault = { partition: 7, topic: 5, commit: 4, subscription: 3, group: 8, broker: 53, cluster: 305 }
+export const byDefault = { partition: 7, topic: 8, commit: 4, subscription: 3, group: 8, broker: 53, cluster: 305 }
 type Counts = typeof byDefault
 export const perLogDir = 4
 export const canaryPerBroker = 32

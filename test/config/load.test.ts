@@ -40,6 +40,7 @@ describe('loadConfig', () => {
     expect(configOf(loaded)).toEqual({
       reload: { watch: false, lifecycle: false },
       kubernetes: { podNamespaces: [] },
+      topicLimits: [],
       kafka: {
         servers: [{ host: 'kafka', port: 9092 }],
         clientId: 'kafka-ha-exporter',

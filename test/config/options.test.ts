@@ -30,6 +30,7 @@ const VALUES: Partial<Record<OptionName, string>> = {
   'group.granularity': 'topic',
   'group.max-lag': '10m',
   'group.limits': '[{group: payments, max-lag: 1m}]',
+  'topic.limits': '[{topic: payments, max-silence: 10m}]',
   'web.listen-address': '127.0.0.1:1',
   'web.telemetry-path': '/m',
   'web.external-url': 'https://ops/kafka',

@@ -169,7 +169,9 @@ describe('applyNewFact', () => {
     const { layout } = led(1).partitions
     const none = new Float64Array(1).fill(Number.NaN)
     const facts = { layout, latest: none, earliest: none, answeredBy: Int32Array.of(-1), observedAt: none }
-    // No verdict reads the held offsets.
-    expect({ ...steps.arrives('offsets', facts).history, heldOffsets: undefined }).toEqual(history)
+    // The held offsets and the topics' activity are records, and not verdicts.
+    expect({ ...steps.arrives('offsets', facts).history, heldOffsets: undefined, topicActivity: undefined }).toEqual(
+      history,
+    )
   })
 })

@@ -152,9 +152,14 @@ export function configs(
   more: Partial<Configs> = {},
   brokers: Readonly<Record<number, Readonly<Record<string, string>>>> = {},
 ): Configs {
-  const entry = (minInsyncReplicas: number) => ({ minInsyncReplicas, uncleanElection: false, observedAt: Infinity })
+  const entry = (name: string, minInsyncReplicas: number) => ({
+    minInsyncReplicas,
+    uncleanElection: false,
+    observedAt: Infinity,
+    ...(['__consumer_offsets', '__transaction_state'].includes(name) && { isCompacted: true, isCompactOnly: true }),
+  })
   return {
-    topics: new Map(Object.entries(topics).map(([name, value]) => [name, entry(value)])),
+    topics: new Map(Object.entries(topics).map(([name, value]) => [name, entry(name, value)])),
     brokers: new Map(
       Object.entries(brokers).map(([id, values]) => [
         Number(id),

@@ -92,7 +92,7 @@ const riskTexts: { readonly [Kind in RiskKind]: (detail: RiskDetail<Kind>, repli
     title: 'Topics that hold state are not safely compacted',
     effect:
       "Schema Registry, Kafka Connect, MirrorMaker and Kafka's coordinators keep their only copy of schemas, configs and offsets in these topics. Retention can delete that, which shows only when they next start.",
-    fix: 'Set cleanup.policy=compact. That does not bring back deleted records, so export what a running service still has before you restart it.',
+    fix: 'Set cleanup.policy=compact. That does not bring back deleted records, so export what a running service still has before its next restart.',
   }),
   'cluster certificate_expiring': ({ certificates, isManaged }) => ({
     title: `A TLS certificate ${certificates.every(({ state }) => state === 'overdue') ? 'expires soon' : 'is not valid'}`,

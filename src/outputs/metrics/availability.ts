@@ -1,10 +1,10 @@
 /** The counters from which PromQL computes the availability that the pages show. */
 import type { AvailabilityCounters } from '../../answers/incidents/topic-days.ts'
 import type { ExporterState } from './exporter.ts'
-import { columnGauge, scalarGauge, type Family } from './family.ts'
+import { aggregation, columnGauge, scalarGauge, type Family } from './family.ts'
 import type { TopicLabels } from './labels.ts'
 
-const ratio = 'Divide the sums of the increases of downtime and observed seconds.'
+const ratio = `Divide the increase of downtime by that of observed seconds. ${aggregation.sum}`
 
 export function availabilityFamilies(
   labels: TopicLabels,

@@ -31,7 +31,9 @@ it('reports a flood of producer ids after one request, and keeps the lag', async
   expect(other).toContain('Fetch')
   expect(view.status().level).toBe('ok')
   const notes = view.status().findings.map(({ text }) => text)
-  expect(notes).toContainEqual(expect.stringMatching(/producer ids on broker 1 has reached 2 MiB.* is not known until/))
+  expect(notes).toContainEqual(
+    expect.stringMatching(/producer ids on broker 1 has reached 2.1 MiB.* is not known until/),
+  )
   expect(view.state().view.groups?.value.commits.lag.every((lag) => lag > 0)).toBe(true)
 })
 

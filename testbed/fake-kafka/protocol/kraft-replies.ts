@@ -150,6 +150,8 @@ export function describeTopicPartitionsBody(
 /** Encodes an ApiVersions v3 or v4 response, which carries the features in tagged fields. */
 export function featuresBody(features: Readonly<Record<string, number>>, epoch = 9n, error = 0): Buffer {
   const names = Object.keys(features)
+  // The broker supports no newer level than the finalized one, as after a completed upgrade.
+  const newest = features['metadata.version'] ?? 99
   const finalized = new Writer().count(names.length, true)
   for (const name of names)
     finalized
@@ -158,7 +160,7 @@ export function featuresBody(features: Readonly<Record<string, number>>, epoch =
       .int16(features[name] ?? 0)
       .tags(true)
   const fields: readonly (readonly [tag: number, content: Buffer])[] = [
-    [0, new Writer().count(1, true).string('metadata.version', true).int16(7).int16(99).tags(true).finish()],
+    [0, new Writer().count(1, true).string('metadata.version', true).int16(7).int16(newest).tags(true).finish()],
     [1, new Writer().int64(epoch).finish()],
     [2, finalized.finish()],
     [3, new Writer().int8(0).finish()],
