@@ -72,8 +72,9 @@ export const forecastWordings: { readonly [Kind in ForecastKind]: ForecastWordin
   disk_filling: ofDiskSpace,
   compaction_stopped: {
     forecast: asNotice,
-    coverage: ({ compared, uncompared, followsLogs }) => ({
+    coverage: ({ compared, uncompared, isUnused, followsLogs }) => ({
       checked: [
+        isUnused && 'Compaction: none of the topics is compacted.',
         compared > 0 &&
           `Compaction of ${count(compared, 'topic')}, by the sizes of the replicas. A stop takes at least an hour to show.`,
         followsLogs && 'Errors of the log cleaner, if the followed logs include both log-cleaner.log and server.log.',

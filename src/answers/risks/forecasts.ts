@@ -32,8 +32,12 @@ export interface ForecastStatus extends ForecastText {
 /** The most forecasts that are put into words. The others are later, and are only counted. */
 const maxForecasts = 50
 
-export function forecastStatusesOf(state: State): { forecasts: readonly ForecastStatus[]; moreForecasts: number } {
-  const all = forecastsOf(state)
+/** `isWanted` selects the subjects before the list is cut. */
+export function forecastStatusesOf(
+  state: State,
+  isWanted: (subject: FaultSubject) => boolean = () => true,
+): { forecasts: readonly ForecastStatus[]; moreForecasts: number } {
+  const all = forecastsOf(state).filter(({ subject }) => isWanted(subject))
   const forecasts = all.slice(0, maxForecasts).map((fault) => statusOf(fault, state))
   return { forecasts, moreForecasts: all.length - forecasts.length }
 }

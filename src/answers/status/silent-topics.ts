@@ -1,7 +1,7 @@
 /** The sentences for topics that have gone silent. */
 import type { TopicSilence } from '../../engine/questions/topics/silence.ts'
 import { elapsedText } from '../../model/text/elapsed.ts'
-import { count, durationText, list } from '../../model/text/text.ts'
+import { atLeastText, count, list } from '../../model/text/text.ts'
 import type { Wording } from './finding.ts'
 
 export const silentTopicAdvice = 'Check that the producers run, and look for errors in their logs.'
@@ -14,7 +14,7 @@ export function silentTopicText(silent: readonly TopicSilence[]): Wording {
     return { text, advice: silentTopicAdvice }
   }
   const { topic, silentMs = 0, limit, lastRecordAt } = only
-  const silence = `at least ${durationText(Math.floor(silentMs / 1_000))} (limit ${elapsedText(limit?.maxSilenceMs ?? 0)})`
+  const silence = `${atLeastText(silentMs / 1_000)} (limit ${elapsedText(limit?.maxSilenceMs ?? 0)})`
   const last = lastRecordAt === undefined ? '' : ` The last one arrived at ${minuteText(lastRecordAt)}.`
   return { text: `Topic ${topic} has received no record for ${silence}.${last}`, advice: silentTopicAdvice }
 }

@@ -1,5 +1,5 @@
 /** The short words for a topic's values, which the pages and `status --topic` share. `status` loads no engine for them. */
-import { bytesText, count, durationText, thousands } from '../../model/text/text.ts'
+import { atLeastText, bytesText, count, durationText, thousands } from '../../model/text/text.ts'
 import type { Answer, PartitionState, TopicStatus } from './topic-json.ts'
 
 export const stateLabels: Readonly<Record<PartitionState, string>> = {
@@ -39,10 +39,9 @@ export function factTexts(topic: TopicStatus): readonly string[] {
 }
 
 function lastRecordText({ lastRecordAt, silenceSeconds = 0, maxSilenceSeconds, isSilentTooLong }: TopicStatus): string {
-  const undated =
-    silenceSeconds < 60 ? 'last record not known' : `no record for at least ${durationText(silenceSeconds)}`
+  const undated = silenceSeconds < 60 ? 'last record not known' : `no record for ${atLeastText(silenceSeconds)}`
   const last = lastRecordAt === undefined ? undated : `last record ${lastRecordAt.slice(0, 19).replace('T', ' ')} UTC`
   if (maxSilenceSeconds === undefined) return last
   const limit = durationText(maxSilenceSeconds)
-  return `${last} (${isSilentTooLong === true ? `silent beyond its limit of ${limit}` : `may be silent for ${limit}`})`
+  return `${last} (${isSilentTooLong === true ? `silent beyond its limit of ${limit}` : `limit: ${limit} without a record`})`
 }

@@ -19,13 +19,14 @@ import {
 import { silenceOf } from '../../engine/questions/topics/silence.ts'
 import type { State } from '../../engine/store.ts'
 import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
+import type { FaultSubject } from '../../engine/tracking/faults/fault.ts'
 import { judgeTopic } from '../../engine/tracking/topic-verdicts.ts'
 import type { Topic } from '../../model/facts/topology.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { listOf } from '../../model/helpers/int-lists.ts'
 import { pageOf } from '../../model/helpers/paging.ts'
-import { truncate } from '../../model/text/text.ts'
-import type { ForecastStatus } from '../risks/forecasts.ts'
+import { fullList, nameText, truncate } from '../../model/text/text.ts'
+import { forecastStatusesOf } from '../risks/forecasts.ts'
 import { riskReportOf, type RiskStatus } from '../risks/report.ts'
 import { diagnosisLabels } from '../status/group-diagnosis.ts'
 import { groupListOf } from '../status/groups.ts'
@@ -86,6 +87,14 @@ function unknownTopic(state: State, name: string, wantsTopic: WantsTopic): Unkno
     summary: [lead, ...gaps].join(' '),
     nearest: nearestNames(names, name, wantsTopic),
   }
+}
+
+/** Says that the cluster has no such topic now, with the nearest names. undefined if it has the topic. */
+export function missingTopicText(state: State, name: string, wantsTopic: WantsTopic): string | undefined {
+  if (topicNamed(state, name) !== undefined) return undefined
+  const { summary, nearest } = unknownTopic(state, name, wantsTopic)
+  const names = nearest.map((each) => nameText(each, 249))
+  return names.length === 0 ? summary : `${summary} Did you mean ${fullList(names, 'or')}?`
 }
 
 function notChecked(state: State, minIsr: number | undefined): readonly string[] {
@@ -151,15 +160,16 @@ function groupsOf(
 
 function risksOfTopic(state: State, table: PartitionTable, topic: Topic): Pick<TopicStatus, 'risks' | 'forecasts'> {
   const brokers = new Set([...new Set(replicaBrokers(table, topic))].map(String))
-  const { risks, forecasts } = riskReportOf(state)
+  const { risks } = riskReportOf(state)
   const isOwnRisk = ({ scope, names }: RiskStatus): boolean =>
     scope === 'topic' ? names.includes(topic.name) : scope === 'cluster' || names.some((id) => brokers.has(id))
-  const isOwnForecast = ({ subject: { topic: name, broker } }: ForecastStatus): boolean =>
-    name === undefined ? broker === undefined || brokers.has(broker) : name === topic.name
+  // A label that is not known is absent or empty.
+  const isOwnForecast = ({ topic: name = '', broker = '' }: FaultSubject): boolean =>
+    name === '' ? broker === '' || brokers.has(broker) : name === topic.name
   return {
     risks: risks
       ?.filter(isOwnRisk)
       .map(({ scope, risk, severity, title, effect }) => ({ scope, risk, severity, title, effect })),
-    forecasts: forecasts.filter(isOwnForecast),
+    forecasts: forecastStatusesOf(state, isOwnForecast).forecasts,
   }
 }

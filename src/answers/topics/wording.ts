@@ -18,6 +18,7 @@ const gapTexts: Readonly<Record<ToleranceGap, string>> = {
   min_isr: 'min.insync.replicas is not known',
   quorum: 'a failover needs the quorum, and it is not known whether the quorum works',
   troubled_broker: 'a broker with a fault may be unable to take over',
+  cluster_fault: 'the cluster is not known to be stable',
 }
 
 /** Completes "3 partitions", in the singular and in the plural. */
@@ -32,7 +33,7 @@ const predicates: Readonly<Partial<Record<PartitionState, readonly [string, stri
 
 /** `findings` are those of the topic's own faults. */
 export function summaryOf(verdict: TopicVerdict, tolerance: Tolerance, findings: readonly Finding[]): string {
-  const { writes, troubledBrokers, stalledGroups } = verdict
+  const { writes, troubledBrokers, stalledGroups, hasClusterFault, areTransactionsStalled } = verdict
   const sentences = [
     accessText(verdict),
     statesText(verdict),
@@ -40,6 +41,8 @@ export function summaryOf(verdict: TopicVerdict, tolerance: Tolerance, findings:
     troubledBrokers.length > 0 &&
       writes.failing === 0 &&
       `It has replicas on ${brokers(troubledBrokers)}, which ${troubledBrokers.length === 1 ? 'has' : 'have'} a fault.`,
+    hasClusterFault && writes.failing === 0 && 'The cluster has a fault that may affect this topic.',
+    areTransactionsStalled && writes.answer !== 'no' && 'Transactional producers may be unable to commit.',
     findings[0]?.text ?? false,
     stalledGroups > 0 && `${thousands(stalledGroups)} of its consumer groups cannot commit or rebalance.`,
   ]
@@ -56,7 +59,9 @@ function accessText({ writes, reads, unknownCause }: TopicVerdict): string {
       : `Whether it can be written and read is not known${because}.`
   }
   const ofWrites = `${writes.answer === 'no' ? 'All' : 'Some'} writes with acks=all fail`
-  if (reads.answer === 'partly') return `${ofWrites}, and some reads.`
+  // A partition that cannot be read takes no writes at all, whatever their acks.
+  if (reads.answer === 'partly')
+    return writes.answer === 'no' ? `${ofWrites}, and some other writes and reads.` : 'Some writes and reads fail.'
   return `${ofWrites}. ${reads.answer === 'yes' ? 'Can be read.' : 'Whether it can be read is not known.'}`
 }
 

@@ -20,6 +20,8 @@ import { longestResponseMs } from '../../engine/questions/brokers/response-times
 import { awaitsSlowProbe, isHangUnconfirmed } from '../../engine/questions/late-responses.ts'
 import { zookeeperOfBrokers } from '../../engine/questions/quorum/unlisted.ts'
 import { probeFailureIfRunning } from '../../engine/subjects/brokers/brokers.ts'
+import { unmatchedTopicLimitText } from '../../answers/status/silent-topics.ts'
+import { unmatchedTopicLimits } from '../../engine/questions/topics/silence.ts'
 import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
 import {
   areBrokersProbed,
@@ -246,14 +248,16 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     const { state } = store
     const missing = lateFacts(state, { baseline, mayReadTopicConfigs: !hasSparedBrokers })
     const refused = isDone ? missing.filter((name) => isRefusing(state, name)) : []
+    const prefix = given.name === undefined ? '' : `clusters.${given.name}: `
+    const unmatchedTopics = unmatchedTopicLimits(state)
+    if (unmatchedTopics.length > 0) warn(prefix + unmatchedTopicLimitText(unmatchedTopics).text)
     if (given.sources.groups && given.groups.limits.entries.length > 0) {
       // The groups are read after the verdict, so that they can neither change it nor delay the report of an outage.
       const mayRead = isDone && state.judgement.reachable === true && headlineOf(state).level !== 'critical'
       const readUntil = mayRead ? Math.min(until, performance.now() + stretched(maxIdleMs)) : 0
       const withGroups = { ...initial, sources: { ...initial.sources, configs: false, groups: true } }
       if (mayRead) await deadline(running.reconfigure(withGroups), closeMs)
-      for (const text of await limitWarnings(store, readUntil))
-        warn(`${given.name === undefined ? '' : `clusters.${given.name}: `}group.limits: ${text}`)
+      for (const text of await limitWarnings(store, readUntil)) warn(`${prefix}group.limits: ${text}`)
     }
     return {
       state,

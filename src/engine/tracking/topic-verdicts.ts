@@ -21,7 +21,7 @@ export const topicLevels = ['critical', 'warning', 'unknown', 'ok'] as const
 export type TopicLevel = (typeof topicLevels)[number]
 
 /** Why the number of tolerated failures is not known. */
-export type ToleranceGap = 'replicas' | 'min_isr' | 'quorum' | 'troubled_broker'
+export type ToleranceGap = 'replicas' | 'min_isr' | 'quorum' | 'troubled_broker' | 'cluster_fault'
 
 export interface Tolerance {
   /** How many more brokers may fail while every partition takes writes with acks=all. Negative: too many have failed. */
@@ -47,6 +47,10 @@ export interface TopicVerdict extends TopicAccess {
   readonly ownFaults: readonly TopicFault[]
   /** The number of its consumer groups that can neither commit nor rebalance. */
   readonly stalledGroups: number
+  /** The cluster has a fault that names no broker and rules out no topic, such as recurring stalls. */
+  readonly hasClusterFault: boolean
+  /** The exporter cannot tell which topics have transactional producers, so this is the same for all topics. */
+  readonly areTransactionsStalled: boolean
 }
 
 /**
@@ -72,6 +76,25 @@ function isOfTopic(fault: ShownFault): fault is TopicFault {
   return faultKinds[fault.kind].shows === 'text' && 'topic' in fault.subject && !('consumergroup' in fault.subject)
 }
 
+const isHanging = (fault: ShownFault): fault is ShownFault<'transaction_hanging'> =>
+  fault.kind === 'transaction_hanging'
+
+/** The fault once for each topic that it is about, with that topic in its subject. */
+function perTopic(fault: ShownFault): readonly ShownFault[] {
+  if (!isHanging(fault)) return [{ ...fault, subject: fault.forecast?.subject ?? fault.subject }]
+  const byTopic = groupBy(fault.detail, ({ topic }) => topic)
+  const parts = [...byTopic].map(([topic, detail]) => ({ ...fault, subject: { topic }, detail }))
+  // The type of a fault of any kind has no detail.
+  return parts as readonly Omit<ShownFault, 'detail'>[] as readonly ShownFault[]
+}
+
+/** Whether the fault prevents stops, and names no broker. What the exporter cannot see is left to `topicAccess`. */
+function isOfCluster({ kind, brokers, severity, allowsStops }: ShownFault): boolean {
+  const { forStop }: Row = faultKinds[kind]
+  const preventsStops = allowsStops !== true && ('refuses' in forStop || 'blocks' in forStop)
+  return preventsStops && brokers.length === 0 && severity !== 'unknown'
+}
+
 /** The brokers and topics that the cluster's other faults are about. */
 const troublesOf = memoize((situation: Watched) => {
   const faults = shownFaults(situation, otherKinds).filter(({ severity }) => severity !== 'note')
@@ -86,8 +109,10 @@ const troublesOf = memoize((situation: Watched) => {
   const brokers = new Set([...ofBrokers.flatMap((fault) => fault.brokers), ...impaired])
   return {
     brokers: [...brokers].sort((a, b) => a - b),
-    byTopic: groupBy(faults.filter(isOfTopic), ({ subject }) => subject['topic']),
+    byTopic: groupBy(faults.flatMap(perTopic).filter(isOfTopic), ({ subject }) => subject['topic']),
     stalledGroups,
+    hasClusterFault: faults.some(isOfCluster),
+    areTransactionsStalled: shownFaults(situation, ['transactions_stalled']).length > 0,
     isQuorumUnknown,
     stalledRows: unexplainedStalls(situation.judgement),
   }
@@ -100,20 +125,44 @@ export function judgeTopic(situation: Watched, topic: Topic): TopicVerdict {
   const access = topicAccess(situation, topic)
   const troubledBrokers = troubles.brokers.filter((id) => partitions && replicaBrokers(partitions, topic).includes(id))
   const tolerance = (): Tolerance => toleranceOf(situation, topic, access, troubledBrokers)
-  const ownFaults = troubles.byTopic.get(topic.name) ?? []
+  const { hasClusterFault, areTransactionsStalled } = troubles
+  // During an outage of the topic, its producers are not the first thing to check.
+  const ownFaults = (troubles.byTopic.get(topic.name) ?? []).filter(
+    ({ kind }) => kind !== 'topic_silent' || !hasOutage(access),
+  )
   const stalledGroups = troubles.stalledGroups.get(topic.name) ?? 0
   // If the cluster has redundancy left, so has each of its topics.
   const hasWarning =
     access.affected.size + troubledBrokers.length + ownFaults.length + stalledGroups > 0 ||
+    hasClusterFault ||
+    areTransactionsStalled ||
     (isUsedUp(margins) && tolerance().isUsedUp)
   const { writes, reads, affected, unknownCause } = access
   const level = levelOf(access, hasWarning)
-  return { topic, level, writes, reads, affected, unknownCause, tolerance, troubledBrokers, ownFaults, stalledGroups }
+  return {
+    topic,
+    level,
+    writes,
+    reads,
+    affected,
+    unknownCause,
+    tolerance,
+    troubledBrokers,
+    ownFaults,
+    stalledGroups,
+    hasClusterFault,
+    areTransactionsStalled,
+  }
 }
 
-/** A topic that has never taken writes with acks=all is only a warning, because its producers may not ask for that. */
-function levelOf({ writes, reads, affected }: TopicAccess, hasWarning: boolean): TopicLevel {
-  if (writes.failing > (affected.get('never_writable')?.length ?? 0)) return 'critical'
+/** A topic that has never taken writes with acks=all has no outage, because its producers may not ask for that. */
+function hasOutage({ writes, affected }: TopicAccess): boolean {
+  return writes.failing > (affected.get('never_writable')?.length ?? 0)
+}
+
+function levelOf(access: TopicAccess, hasWarning: boolean): TopicLevel {
+  const { writes, reads, affected } = access
+  if (hasOutage(access)) return 'critical'
   if (affected.has('unknown') || writes.answer === 'unknown' || reads.answer === 'unknown') return 'unknown'
   return hasWarning ? 'warning' : 'ok'
 }
@@ -122,15 +171,17 @@ function levelOf({ writes, reads, affected }: TopicAccess, hasWarning: boolean):
 function toleranceOf(situation: Watched, topic: Topic, access: TopicAccess, troubled: readonly number[]): Tolerance {
   const { judgement } = situation
   const { replicas, brokers } = judgement
-  const { isQuorumUnknown, stalledRows } = troublesOf(situation)
+  const { isQuorumUnknown, stalledRows, hasClusterFault } = troublesOf(situation)
   const isFailing = access.writes.failing > 0
   const margins =
     replicas && (isFailing || access.writes.answer === 'yes')
       ? marginsOfTopic(replicas, topic, judgement, stalledRows)
       : undefined
-  // The margins count on a troubled broker as long as it can take over.
+  // The margins assume that every broker that is up can take over. So a positive one is not trusted while a troubled
+  // broker is up.
   const reliesOnTroubled = troubled.some((id) => brokers.get(id)?.state === 'up')
-  const doubt = isQuorumUnknown ? 'quorum' : reliesOnTroubled ? 'troubled_broker' : undefined
+  const faultDoubt = reliesOnTroubled ? 'troubled_broker' : hasClusterFault ? 'cluster_fault' : undefined
+  const doubt = isQuorumUnknown ? 'quorum' : faultDoubt
   const ifSure = (margin: number | undefined) => (doubt !== undefined && (margin ?? 0) > 0 ? undefined : margin)
   const forReads = margins?.leader.all
   const forWrites = margins?.acksAll.all

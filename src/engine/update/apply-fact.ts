@@ -170,7 +170,7 @@ function applyOnce(
       producerIds: nextProducerIds(before.producerIds, view, [before.brokerStates, brokerUpdate.brokerStates], now),
       topicActivity:
         arrived === 'offsets' && view.offsets !== undefined
-          ? nextActivity(before.topicActivity, view.offsets, view.timestamps, now)
+          ? nextActivity(before.topicActivity, view.offsets, view.timestamps, partitions?.health.value, now)
           : before.topicActivity,
       logs,
       serverLogs:

@@ -24,6 +24,12 @@ export function durationText(seconds: number): string {
   return seconds < 172_800 ? `${Math.round(seconds / 3_600)} h` : `${Math.round(seconds / 86_400)} days`
 }
 
+/** Like `durationText`, but never rounded up: `at least 4 min` for 284 s. */
+export function atLeastText(seconds: number): string {
+  const unit = seconds < 120 ? 1 : seconds < 7_200 ? 60 : seconds < 172_800 ? 3_600 : 86_400
+  return `at least ${durationText(Math.floor(seconds / unit) * unit)}`
+}
+
 const byteUnits = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 
 /** `4 MiB`, `1.5 GiB`, `120 GiB`: at least two digits, so that different sizes do not look alike. */

@@ -69,7 +69,7 @@ it.each([
   [['--period=2026-10'], 'Cluster: not known; 31 days not observed\n\nCounting began 2026-11-20'],
   [['--from=2026-12-31', '--to=2026-12-01'], 'Not known: The period ends on 2026-12-01'],
   [['--from=2027-01-06'], 'Not known: The period begins in the future'],
-  [['--topic=order'], 'Not known: There is no record of this topic'],
+  [['--topic=order'], 'no record of this topic. Kafka lists no such topic to the exporter. Did you mean orders?'],
   [['--topic='], 'Not known: --topic needs a value'],
   [['--month'], "Not known: Unknown option '--month'"],
   [['last-month'], 'Not known: give the URL of one exporter'],

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { topicSummaryOf } from '../../../src/answers/topics/topic-list.ts'
 import { summaryOf } from '../../../src/answers/topics/wording.ts'
 import { topicNamed } from '../../../src/engine/questions/topics/details.ts'
 import { toleratedFailures } from '../../../src/engine/questions/what-if/tolerance.ts'
@@ -72,6 +73,45 @@ describe('a topic', () => {
     const verdict = verdictOn(cluster.kill(2, 3, 4).run(20).store, 'orders')
     expect(verdict.stalledGroups).toBe(2)
     expect(summaryOf(verdict, verdict.tolerance(), [])).toContain('2 of its consumer groups cannot commit')
+  })
+
+  it('with a leaderless partition does not limit the failure to acks=all', () => {
+    const store = leaderless()
+    expect(topicSummaryOf(store.state, verdictOn(store, 'orders')).summary).toMatch(/^Some writes and reads fail\./)
+  })
+
+  it('with a hanging transaction warns, and names only its own partitions', () => {
+    const store = clusterWith({ orders: [full], audit: [full], other: [full] }, { orders: 2, audit: 2, other: 2 })
+    const hanging = { partition: 0, records: 5, since: store.now.mono, start: 1, producerId: 7, transactionalId: 'a' }
+    const blocked = ['audit', 'orders'].map((topic) => {
+      return { ...hanging, topic, isCompleted: true, isUnknownToCoordinators: false }
+    })
+    store.receives('transactions', { blocked, omitted: 0 })
+    expect([answerOn(store), answerOn(store, 'other')]).toEqual(['warning yes yes 1', 'ok yes yes 1'])
+    const { summary } = topicSummaryOf(store.state, verdictOn(store, 'orders'))
+    expect([summary.includes('orders'), summary.includes('audit')]).toEqual([true, false])
+  })
+
+  it.each([
+    [[1], 'warning', true],
+    [[1, 2], 'ok', false],
+  ])('while the ISR of __transaction_state is %j', (isr, level, hasCaveat) => {
+    const topics = { orders: [full], __transaction_state: [{ ...full, isr }] }
+    const store = clusterWith(topics, { orders: 2, __transaction_state: 2 })
+    const topic = topicSummaryOf(store.state, verdictOn(store, 'orders'))
+    expect([topic.level, topic.summary.includes('Transactional producers may be unable')]).toEqual([level, hasCaveat])
+  })
+
+  it('is not OK while a critical alert outlasts its fault', () => {
+    const { state } = clusterWith({ orders: [full] }, { orders: 2 })
+    const recovered = { ...state, recoveredAlerts: [{ name: 'KafkaAcksAllWritesStalled', labels: {} }] }
+    const verdicts = [recovered, state].flatMap((each) =>
+      (each.judgement.partitions?.layout.topics ?? []).map((topic) => topicSummaryOf(each, judgeTopic(each, topic))),
+    )
+    expect(verdicts).toMatchObject([
+      { level: 'warning', toleratedFailures: undefined, summary: expect.stringContaining('may affect') as unknown },
+      { level: 'ok', toleratedFailures: 1 },
+    ])
   })
 
   it.each(['calm', 'crash', 'lost-quorum'] as const)('at worst tolerates what the cluster does, in %s', (scene) => {

@@ -1,6 +1,7 @@
 /**
  * Answers whether clients can write and read a topic now, from the health of its partitions. The health describes the
- * last known metadata, however old, and takes a missing fact for no fault. So this file adds when it proves nothing.
+ * last known metadata, however old, and takes a missing fact for no fault. This file answers unknown where the health has
+ * no fresh evidence.
  */
 import { namesFalseLeaders } from '../../../model/facts/service.ts'
 import type { Topic } from '../../../model/facts/topology.ts'

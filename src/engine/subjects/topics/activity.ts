@@ -2,9 +2,10 @@
  * Follows when each topic last received a record, from its partitions' high watermarks. Retention does not move those,
  * so the time outlasts the records. Transaction markers move them too, and so count as records.
  */
-import type { Offsets, Topic } from '../../../model/facts/topology.ts'
+import { topicsByName, type Offsets, type Topic } from '../../../model/facts/topology.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import type { Observed, View } from '../../../model/view.ts'
+import { isUnwritable, type PartitionHealth } from '../partitions/health.ts'
 
 /** The time between two readings counts as watched up to this length. */
 const maxWatchedGapMs = 60_000
@@ -24,7 +25,7 @@ export interface TopicActivity {
   readonly isRead: Uint8Array
   /** Unix ms. */
   readonly lastRecordAt: Float64Array
-  /** For how long the topic was watched since its last record. */
+  /** For how long the topic was watched, and took writes, since its last record. */
   readonly silentMs: Float64Array
 }
 
@@ -39,6 +40,7 @@ export function nextActivity(
   before: TopicActivity | undefined,
   { value: offsets, at }: Observed<Offsets>,
   timestamps: View['timestamps'],
+  health: PartitionHealth | undefined,
   now: Instant,
 ): TopicActivity {
   const { topics } = offsets.layout
@@ -56,13 +58,22 @@ export function nextActivity(
     if (end > last) lastRecordAt[t] = gapMs <= maxDatingGapMs ? now.wall : Number.NaN
     // A lower end follows a truncation, which may hide new records. So it is no silence either.
     if (end !== last) silentMs[t] = 0
-    else if (wasRead && gapMs <= maxWatchedGapMs) silentMs[t] = (silentMs[t] ?? 0) + gapMs
+    else if (wasRead && gapMs <= maxWatchedGapMs && !hasOutage(health, topic.name))
+      silentMs[t] = (silentMs[t] ?? 0) + gapMs
     if (Number.isNaN(lastRecordAt[t]) && end === last)
       lastRecordAt[t] = Math.min(now.wall, timestamps?.value.newest.get(topic.name) ?? Number.NaN)
     ends[t] = end
     readAt[t] = at.mono
   }
   return next
+}
+
+/** The offsets do not show an outage: a partition without a leader is not polled, and keeps its last reading. */
+function hasOutage(health: PartitionHealth | undefined, name: string): boolean {
+  const topic = health && topicsByName(health.layout).get(name)
+  if (health === undefined || topic === undefined) return false
+  for (let row = topic.first; row < topic.first + topic.count; row++) if (isUnwritable(health, row)) return true
+  return false
 }
 
 /** The sum of the topic's high watermarks. NaN unless each leader has reported its own. */

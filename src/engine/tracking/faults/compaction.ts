@@ -1,6 +1,7 @@
 /** Reports the replicas that are no longer compacted as faults. They grow without a known limit. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
+import type { TopicConfig } from '../../../model/facts/configs.ts'
 import { offsetsTopic } from '../../../model/facts/groups.ts'
 import type { Situation } from '../../situation.ts'
 import type { CleanerFailure } from '../../subjects/compaction/compaction.ts'
@@ -83,8 +84,13 @@ export interface CompactionCoverage {
   /** The compacted topics whose replicas' sizes are compared, and those for which sizes or settings are missing. */
   readonly compared: number
   readonly uncompared: number
+  /** The config of every topic is known, and none is compacted. */
+  readonly isUnused: boolean
   readonly followsLogs: boolean
 }
+
+const isUncompacted = (config: TopicConfig | undefined): boolean =>
+  config !== undefined && config.isCompacted !== true && config.isPolicyUnknown !== true
 
 export function compactionCoverage({ view }: Situation): CompactionCoverage {
   const sizes = view.service.replication === 'isr' ? view.disks?.value.sizes : undefined
@@ -99,6 +105,7 @@ export function compactionCoverage({ view }: Situation): CompactionCoverage {
   return {
     compared,
     uncompared: compacted - compared,
+    isUnused: topics.length > 0 && topics.every(({ name }) => isUncompacted(configOf(name))),
     followsLogs: view.logs?.value.files.some(({ up }) => up) === true,
   }
 }

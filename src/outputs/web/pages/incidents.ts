@@ -27,7 +27,7 @@ export const incidentHref = ({ id }: Pick<Incident, 'id'>): string => `incidents
 
 /**
  * `all`: the newest first. `recordedSince`: since when the record of incidents is complete. `query` selects a page, and
- * the incidents of one topic.
+ * the incidents of one topic. `missingTopicText` has a sentence for a topic that the cluster does not have now.
  */
 export function incidentListView(
   all: readonly Incident[],
@@ -35,6 +35,7 @@ export function incidentListView(
   recordedSince?: number,
   availability?: Availability,
   query = new URLSearchParams(),
+  missingTopicText?: (topic: string) => string | undefined,
 ): Html {
   const topic = topicIn(query)
   const ofTopic = topic === undefined ? undefined : incidentsOfTopic(all, topic)
@@ -49,7 +50,7 @@ export function incidentListView(
   const list = incidents.length === 0 ? markup`<p>${none}</p>` : incidentList(page.items, now, options)
   const filter =
     topic !== undefined &&
-    markup`<p id="filter">Only those that affected, or may have affected, the topic ${topicLink(topic, './')}. <a href="incidents">All incidents</a></p>`
+    markup`<p id="filter">Only those that affected, or may have affected, the topic ${topicLink(topic, './')}. ${missingTopicText?.(topic)} <a href="incidents">All incidents</a></p>`
   const byTopic = availability && availabilityCard(availabilityJson(availability))
   return markup`<div class="ir">
 <section class="ir-card"><h1 class="ir-heading">Incidents of the last ${stripDays} days</h1>${filter}

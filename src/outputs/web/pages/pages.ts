@@ -5,6 +5,7 @@ import { usualListedTopics } from '../../../model/records/availability-query.ts'
 import { incidentMarkdown } from '../../report/markdown.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
 import { knownNames } from '../../../answers/topics/search.ts'
+import { missingTopicText } from '../../../answers/topics/topic-status.ts'
 import { topicIn } from '../api/topics.ts'
 import type { WebDeps } from '../contract.ts'
 import { availabilityView } from './availability.ts'
@@ -36,6 +37,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
         deps.recordedSince(),
         deps.availability(topicIn(query), { limit: usualListedTopics }),
         query,
+        (topic) => missingTopicText(deps.state(), topic, deps.wantsTopic),
       ),
     })),
     { path: '/incidents/ID.md', pattern: /^\/incidents\/[^/]+\.md$/, handler: markdownOfIncident(deps) },

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { topicStatusOf } from '../../../../src/answers/topics/topic-status.ts'
 import { LongWatch, minute, watchedTopic, type WatchedTopic } from '../../../support/long-watch.ts'
 
 const mib = 2 ** 20
@@ -22,6 +23,39 @@ async function watch(more: Partial<WatchedTopic> = {}, name = 'prices') {
   const stops = (): readonly string[] => Object.keys(cluster.series('kafka_ha_compaction_stopped'))
   return { cluster, topic, grow, stops }
 }
+
+describe("a topic's own answer", () => {
+  const pages = { wantsTopic: () => true, partitionsPerPage: 1, partitionPage: null, groupPage: null }
+  const answerOn = ({ exporter }: LongWatch, name: string) => topicStatusOf(exporter.store.state, { name, ...pages })
+
+  it('warns of its stopped compaction, however many other topics have one', async () => {
+    const names = Array.from({ length: 60 }, (_, index) => `prices${index}`)
+    const topics = Object.fromEntries(names.map((name) => [name, watchedTopic({ config: compact })]))
+    const cluster = new LongWatch({ ...topics, other: watchedTopic() })
+    await cluster.pass(minute)
+    for (const name of names) cluster.log(marked(`${name}-0`, '/disk3'))
+    await cluster.pass(minute)
+    expect(cluster.risks.moreForecasts).toBe(10)
+    for (const topic of names)
+      expect(answerOn(cluster, topic)).toMatchObject({ level: 'warning', forecasts: [{ subject: { topic } }] })
+    expect(answerOn(cluster, 'other')).toMatchObject({ level: 'ok', forecasts: [] })
+  })
+
+  it('lists a dead cleaner thread, which names no topic', async () => {
+    const { cluster } = await watch()
+    cluster.log(died)
+    await cluster.pass(minute)
+    expect(answerOn(cluster, 'prices')).toMatchObject({ forecasts: [{ runbook: 'KafkaCompactionStopped' }] })
+  })
+})
+
+it.each([
+  [{ 'cleanup.policy': 'delete' }, true],
+  [compact, false],
+])('says whether no topic is compacted: %j', async (config, isSaid) => {
+  const { cluster } = await watch({ config })
+  expect(cluster.risks.checked.includes('Compaction: none of the topics is compacted.')).toBe(isSaid)
+})
 
 describe('a line of the log cleaner', () => {
   it('warns until the broker has restarted, although the line has left the recent events', async () => {

@@ -87,6 +87,20 @@ describe('a silent topic', () => {
     expect([cluster.findings, silence(), lastRecords()]).toEqual([[], 360, [writtenAt, writtenAt]])
   })
 
+  it('counts no silence while it cannot be written, and then leads with the outage', async () => {
+    const { cluster, orders, silence } = await watch('{topic: orders, max-silence: 1m}')
+    await cluster.pass(4.75 * minute)
+    expect(cluster.findings).toEqual([expect.stringContaining('for at least 4 min')])
+    orders.isr = [1]
+    await cluster.pass(5 * minute)
+    const pages = { partitionsPerPage: 1, partitionPage: null, groupPage: null }
+    const page = topicStatusOf(cluster.exporter.store.state, { name: 'orders', wantsTopic: () => true, ...pages })
+    expect(page).toMatchObject({ level: 'critical', findings: [], silenceSeconds: 285 })
+    orders.isr = [1, 2, 3]
+    await cluster.pass(minute)
+    expect(silence()).toBe(345)
+  })
+
   it('keeps its alert while it cannot be read, and across a restart', async () => {
     const { cluster, orders } = await watch()
     await cluster.pass(11 * minute)

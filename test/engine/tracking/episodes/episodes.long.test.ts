@@ -13,6 +13,7 @@ import {
   nextAlerts,
   type Alert,
 } from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { judgeTopic } from '../../../../src/engine/tracking/topic-verdicts.ts'
 import { degradedFamilies } from '../../../../src/outputs/metrics/degraded.ts'
 import { render } from '../../../../src/outputs/metrics/render.ts'
 import { takeTurn } from '../../../../src/answers/turns/turns.ts'
@@ -397,6 +398,17 @@ describe('writes that keep stalling, with no server to blame', () => {
     expect(cluster.mayStop(3).text).toMatch(/^Not yet: .*have stalled 3 times/)
     expect(cluster.incidents).toHaveLength(1)
     expect([cluster.pass(100).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
+  })
+
+  it('keep the topics from OK between the stalls, and only so long', () => {
+    const cluster = stalls([6, 6, 6])
+    const levels = (): readonly string[] => {
+      const { state } = cluster.store
+      return [...new Set(state.judgement.partitions?.layout.topics.map((topic) => judgeTopic(state, topic).level))]
+    }
+    expect(levels()).toEqual(['warning'])
+    cluster.pass(100)
+    expect(levels()).toEqual(['ok'])
   })
 
   it('are no warning if each follows the restart of a broker', () => {

@@ -317,6 +317,11 @@ it.each(['/topics', '/topics?topic=orders', '/search?q=o', '/api/v1/topics', '/a
   },
 )
 
+it('/incidents says if the cluster has no such topic', async () => {
+  expect(await html(calm, '/incidents?topic=ordrs')).toContain('no such topic to the exporter. Did you mean orders?')
+  expect(await html(calm, '/incidents?topic=orders')).not.toContain('no such topic')
+})
+
 describe('status --topic', () => {
   it.each([
     ['orders', calm, 0, 'OK: Topic orders: Can be written and read. Tolerates 1 broker failure.'],

@@ -39,7 +39,7 @@ export function oneTopic(deps: WebDeps, status: Status, links: Links, query: URL
     answerCard(topic, status, links),
     partitionsCard(topic, query),
     groupsCard(topic, root, query),
-    risksCard(topic, root),
+    risksCard(topic, links),
     incidentsCard(topic, root),
     availabilityCard(topic, root),
     markup`<p class="quiet"><a href="${hrefTo(root, 'api/v1/topic', { topic: topic.topic })}">This topic as JSON</a></p>`,
@@ -148,14 +148,15 @@ const riskScopes: Readonly<Record<TopicRisk['scope'], string>> = {
   cluster: 'The cluster',
 }
 
-function risksCard({ risks, forecasts }: TopicJson, root: string): Html {
+function risksCard({ risks, forecasts }: TopicJson, links: Links): Html {
+  const { root } = links
   const items = risks?.map(
     ({ scope, risk, severity, title, effect }) =>
       markup`<li><span class="badge ${riskLevels[severity]}">${severity}</span> ${riskScopes[scope]}: <a href="${root}risks#${scope}-${risk}">${title}</a>${scope === 'topic' && markup`<div class="quiet">${sentence(effect)}</div>`}</li>`,
   )
   const coming = forecasts.map(
     (forecast) =>
-      markup`<li><span class="badge ${forecast.severity === 'note' ? 'unknown' : forecast.severity}">${timeLeftText(forecast)}</span> ${sentence(forecast.text)}</li>`,
+      markup`<li><span class="badge ${forecast.severity === 'note' ? 'unknown' : forecast.severity}">${timeLeftText(forecast)}</span> ${sentence(forecast.text)}${runbookLink(forecast.runbook, links)}</li>`,
   )
   const all = [...coming, ...(items ?? [])]
   const none = markup`<p>No risk was found in <a href="${root}risks">what could be checked</a>.</p>`
