@@ -55,7 +55,8 @@ const unless = (holds: boolean, finding: string): readonly string[] => (holds ? 
 
 const warnsSteadily: Rule = ({ samples, repairedAt, incidents }) => {
   const warnedAt = samples.find(({ firing }) => firing.length > 0)?.at ?? Infinity
-  const wrong = samples.filter((sample) => sample.at >= warnedAt && sample.at <= repairedAt && allows(sample))
+  // A sample takes several requests, so the first one with the alert may have read the status just before the warning.
+  const wrong = samples.filter((sample) => sample.at > warnedAt && sample.at <= repairedAt && allows(sample))
   return [
     ...unless(warnedAt <= WARNS_WITHIN_MS, 'no alert fired within 2 minutes'),
     ...unless(wrong.length === 0, `OK or yes in ${wrong.length} samples after the warning`),
