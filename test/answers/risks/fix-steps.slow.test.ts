@@ -311,7 +311,7 @@ it('the page shows the same steps', () => {
   const state = { ...clusterOf(reference).state, clientFiles: sharedFile('admin.properties') }
   const html = risksView({ state: () => state }, { root: './', hasRunbook: true }).body.toString()
   const shown = html
-    .replace(/<\/?span[^>]*>/g, '')
+    .replace(/<\/?(span|a)\b[^>]*>/g, '')
     // The page gives each statement of a command its own line.
     .replace(/\b(do|then|else)<br> */g, '$1 ')
     .replace(/<br> */g, '; ')
