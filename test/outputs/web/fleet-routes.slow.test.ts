@@ -24,7 +24,8 @@ describe("a cluster's routes", () => {
 
   it.each(paths)('%s answers as it does without a fleet', async (path) => {
     const alone = await request(routes(depsWith(outage))).get(`${path}?broker=1`)
-    const inFleet = await request(fleetRoutes(fleetOf([named('a'), outage]))).get(`/clusters/payments${path}?broker=1`)
+    const fleet = fleetOf([named('a'), outage], { manual: depsWith(outage).manual })
+    const inFleet = await request(fleetRoutes(fleet)).get(`/clusters/payments${path}?broker=1`)
     expect([inFleet.status, inFleet.type]).toEqual([alone.status, alone.type])
     if (alone.type !== 'text/html') expect(inFleet.text).toBe(alone.text)
   })

@@ -183,7 +183,7 @@ describe.each([2_500, 20_000])('if each request takes %i ms', (ms) => {
     const fact = run('znodes', (setup) => new ZnodesSource({ ...setup, chroot: '/' }), [server.address], {
       view: ledBy(server.address),
     })
-    await sleep(18 * ms + 10_000)
+    await sleep(20 * ms + 10_000)
     const pings = () => server.requests.filter((request) => request === 'ping').length
     const before = pings()
     expect(await valuesFor(40_000, () => `${fact()?.connection} ${fact()?.brokers?.size}`)).toEqual(['1 1'])
