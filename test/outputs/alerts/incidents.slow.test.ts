@@ -60,10 +60,14 @@ it('a new incident gets a message although its alert has kept firing, and the al
 
 it('a crash loop gets ever fewer messages', async () => {
   const { url, received } = await receiver()
-  const incidents = await playDeaths([`--alert.webhook=${url}`], 400, (second) => ({
-    dead: second % 100 >= 40 ? [2] : [],
-  }))
-  expect([incidents.length, received.length]).toEqual([4, 3])
+  let afterSixCrashes = 0
+  const incidents = await playDeaths([`--alert.webhook=${url}`], 900, (second) => {
+    if (second === 600) afterSixCrashes = received.length
+    return { dead: second % 100 >= 40 ? [2] : [] }
+  })
+  expect(incidents).toHaveLength(1)
+  expect(afterSixCrashes).toBeLessThanOrEqual(6)
+  expect(received).toHaveLength(afterSixCrashes)
 })
 
 it('links begin with the external URL', async () => {
