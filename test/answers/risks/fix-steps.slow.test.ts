@@ -48,6 +48,7 @@ function clusterOf(setup: Setup): TestStore {
       inheritsMinIsr: own === undefined,
       uncleanElection: valuesOf(1).get('unclean.leader.election.enable') === 'true',
       observedAt: Infinity,
+      ...(name.startsWith('__') && { isCompacted: true, isCompactOnly: true }),
     }
     return own === 'denied' ? [] : [[name, { ...config, minInsyncReplicas: own ?? 1 }] as const]
   })
@@ -311,7 +312,7 @@ it('the page shows the same steps', () => {
   const state = { ...clusterOf(reference).state, clientFiles: sharedFile('admin.properties') }
   const html = risksView({ state: () => state }, { root: './', hasRunbook: true }).body.toString()
   const shown = html
-    .replace(/<\/?(span|a)\b[^>]*>/g, '')
+    .replace(/<\/?span[^>]*>/g, '')
     // The page gives each statement of a command its own line.
     .replace(/\b(do|then|else)<br> */g, '$1 ')
     .replace(/<br> */g, '; ')

@@ -16,6 +16,7 @@ import { parseFlags } from '../../../src/config/input/flags.ts'
 import { fullHelpText } from '../../../src/config/help.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { environmentName, OPTION_NAMES, optionNamed } from '../../../src/config/options.ts'
+import { runAvailability } from '../../../src/commands/cli/availability.ts'
 import { runCheck } from '../../../src/commands/cli/check.ts'
 import { runFailoverTest } from '../../../src/commands/cli/failover-test.ts'
 import { runMayStop } from '../../../src/commands/cli/may-stop.ts'
@@ -109,6 +110,7 @@ type Runner = (argv: readonly string[], out: Writable, input: string) => Promise
 const runners: Readonly<Record<string, Runner | undefined>> = {
   check: (argv, out) => runCheck(argv, { out, err: out, env: {} }),
   status: (argv, out) => runStatus(argv, { out, env: {} }),
+  availability: (argv, out) => runAvailability(argv, { out, env: {} }),
   'may-stop': (argv, out) => runMayStop(argv, { write: (text) => void out.write(text), env: {} }),
   analyze: (argv, out, input) =>
     runAnalyze(argv, { in: Readable.from([Buffer.from(input)]), out, err: out }, () => 'version'),

@@ -129,7 +129,7 @@ describe("Kafka's data in ZooKeeper", () => {
     const ensemble = withKafka()
     for (let i = 0; i < 3_000; i++) ensemble.set(`/brokers/topics/t${i}`)
     const rig = await Rig.on(ensemble)
-    expect(await rig.asks()).toHaveLength(14)
+    expect(await rig.asks()).toHaveLength(15)
   })
 
   it('has no controller while the znode is missing, and picks up the next one', async () => {
