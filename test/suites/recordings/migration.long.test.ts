@@ -118,12 +118,14 @@ it.each([
     problems: ['finalized_early'],
     alerts: ['KafkaQuorumLost', 'finalized_early'],
     refusals: ['no', 'no', 'no', 'no'],
-    safeStops: 3,
+    // The first stop comes while the page for the lost quorum outlasts its fault.
+    waits: [expect.stringContaining('KafkaQuorumLost is still firing')],
+    safeStops: 2,
   },
-])('guards the migration in $name', async ({ name, safeStops, ...expected }) => {
+])('guards the migration in $name', async ({ name, safeStops, waits = [], ...expected }) => {
   expect(await observe(name)).toEqual({
     ...expected,
-    gates: Array<string>(safeStops).fill('yes'),
+    gates: [...waits, ...Array<string>(safeStops).fill('yes')],
     end: { level: 'ok', turns: [], openIncidents: [], firing: [] },
   })
 })
