@@ -27,6 +27,8 @@ interface Reading {
   readonly second: number
   readonly summary: string
   readonly claims: readonly string[]
+  /** Stops that wait only for this exporter's own page to resolve. An exporter that missed the outage has no such page. */
+  readonly postponed: readonly string[]
 }
 
 export interface Run {
@@ -41,7 +43,13 @@ const modestActions = ['wait', 'start', 'resume', 'bring_back', 'check_broker']
 
 function readingOf(routes: Routes, second: number): Reading {
   const { level, summary, nodes, nextSteps } = routes.status() as Status
-  const mayStop = (id: number): boolean => (routes.mayStop(`broker=${id}`) as { answer: string }).answer === 'yes'
+  const stops = [1, 2, 3].map((id) => ({
+    claim: `broker ${id} may stop`,
+    ...(routes.mayStop(`broker=${id}`) as { answer: string; reasons: readonly { text: string }[] }),
+  }))
+  const postponed = stops.flatMap(({ claim, reasons }) =>
+    reasons.length === 1 && reasons[0]?.text.startsWith('the cluster has only just recovered') ? claim : [],
+  )
   const claims = [
     ...(level === 'ok' || level === 'critical' ? [level] : []),
     // The step for a live session names several causes, and claims only the heartbeats.
@@ -49,9 +57,9 @@ function readingOf(routes: Routes, second: number): Reading {
     ...nextSteps.flatMap(({ action, reason }) =>
       modestActions.includes(action) || reason === 'lives' ? [] : `${action} (${reason})`,
     ),
-    ...[1, 2, 3].filter(mayStop).map((id) => `broker ${id} may stop`),
+    ...stops.flatMap(({ claim, answer }) => (answer === 'yes' ? claim : [])),
   ]
-  return { second, summary, claims }
+  return { second, summary, claims, postponed }
 }
 
 /** Without `random`, the exporter restarts only where the recorded one did. Requests for turns are left out. */
@@ -122,7 +130,7 @@ export function* contradictions(restarted: Run, steady: Run): Iterable<string> {
   for (const { second, summary, claims } of restarted.readings) {
     const near = steady.readings.filter((reading) => Math.abs(reading.second - second) <= toleranceSeconds)
     for (const claim of claims)
-      if (!near.some((reading) => reading.claims.includes(claim)))
+      if (!near.some((reading) => reading.claims.includes(claim) || reading.postponed.includes(claim)))
         yield `${second} s: ${claim} in "${summary}", against "${near[toleranceSeconds]?.summary}"`
   }
   const excess = (amountOf: (report: Report) => number | null): number => {
