@@ -119,7 +119,7 @@ it.each([
     alerts: ['KafkaQuorumLost', 'finalized_early'],
     refusals: ['no', 'no', 'no', 'no'],
     // The first stop comes while the page for the lost quorum outlasts its fault.
-    waits: [expect.stringContaining('KafkaQuorumLost is still firing')],
+    waits: [expect.stringContaining('KafkaQuorumLost is still firing') as string],
     safeStops: 2,
   },
 ])('guards the migration in $name', async ({ name, safeStops, waits = [], ...expected }) => {
