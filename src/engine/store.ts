@@ -55,6 +55,7 @@ import { nextLifecycles } from './tracking/server-lifecycle/lifecycles.ts'
 import { nextRepeatedErrors } from './tracking/repeated-errors.ts'
 import type { Situation } from './situation.ts'
 import { nextEpisodeRecords } from './tracking/episodes/episodes.ts'
+import { mayLosePackets } from './subjects/episodes/own-trouble.ts'
 import { haveAllRecovered, pagesAmong, type Firing } from './tracking/alert-lifecycle/recovery.ts'
 
 export interface State extends WithClockSteps {
@@ -483,6 +484,7 @@ export class Store {
       at,
       isNeeded,
       adding,
+      mayLosePackets(history.lives, history.episodes, at.mono),
     )
     const { pods } = before
     const podRestarts =

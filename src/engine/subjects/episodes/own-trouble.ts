@@ -29,6 +29,20 @@ export function isOwnTrouble(
   return [...ofKinds, others].some((group) => group.filter((each) => msOf(each) >= neededMs).length > group.length / 2)
 }
 
+/**
+ * Whether a server that responds now has recently had an episode that only the exporter saw. Without one, nothing suggests
+ * that the exporter's own packet loss is why other servers do not respond.
+ */
+export function mayLosePackets(
+  lifecycles: ReadonlyMap<string, ServerLifecycle>,
+  records: EpisodeRecords,
+  now: number,
+): boolean {
+  return [...records].some(
+    ([key, { episodes }]) => lifecycles.get(key)?.outage === undefined && unconfirmedMs(episodes, now) > 0,
+  )
+}
+
 /** The length of the recent episodes that only the exporter saw. Exits are left out, because lost packets close no port. */
 export function unconfirmedMs(episodes: readonly ServerEpisode[], now: number): number {
   return episodes

@@ -5,7 +5,7 @@
 import { listHas, listLength, type IntLists } from '../../../model/helpers/int-lists.ts'
 import type { BadLink } from '../brokers/common-cause.ts'
 import type { PartitionVerdicts } from './partitions.ts'
-import { recurrenceOf, repeatWithinMs, withoutOld, type Episode, type RecurrenceRule } from '../episodes/recurrence.ts'
+import { quietMs, recurrenceOf, repeatWithinMs, withoutOld, type Episode, type RecurrenceRule } from '../episodes/recurrence.ts'
 
 /**
  * When a link (one follower that fetches from one leader) flaps. Two drops can be two unrelated pauses. The window is
@@ -80,9 +80,18 @@ function withChange(
 
 export function flappingLinks(flaps: IsrFlaps, now: number): readonly BadLink[] {
   return [...flaps.values()].flatMap(({ follower, leader, drops, partitions }) => {
-    const recurrence = recurrenceOf(drops, flapRule, now)
+    const recurrence = recurrenceOf(drops, { ...flapRule, endsAfterMs: endsAfterMsOf(drops) }, now)
     return recurrence === undefined ? [] : [{ follower, leader, since: recurrence.from, partitions }]
   })
+}
+
+/**
+ * How long a link must stay in sync until it no longer flaps. If it has dropped out only every few minutes, the usual
+ * time proves nothing, so the link has to stay in sync for longer than between its drops.
+ */
+function endsAfterMsOf(drops: readonly Episode[]): number {
+  const gaps = drops.slice(1).map(({ from }, i) => from - (drops[i]?.until ?? from))
+  return gaps.length === 0 ? quietMs : Math.max(quietMs, 1.5 * Math.min(...gaps))
 }
 
 /** In how many partitions of one leader a follower has left or joined the ISR. */

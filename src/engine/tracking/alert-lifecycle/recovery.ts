@@ -12,13 +12,13 @@ export type Firing = Pick<Alert, 'name' | 'labels' | 'isInherited'>
 
 /**
  * The distinct critical alerts among these, in a fixed order. An alert about data loss is left out, because it reports an
- * event, from which nothing recovers. So is a consumer group's, whose severity the user has chosen. So is the migration's,
- * because its repair goes on with a rolling restart, which the migration's own premise judges.
+ * event, from which nothing recovers. So is a consumer group's, whose severity the user has chosen, and one that
+ * `isRepairedByRestarts`.
  */
 export function pagesAmong(firing: readonly Firing[]): readonly Firing[] {
   const pages = firing.filter(({ name }) => {
-    const { severity, isAboutDataLoss } = alertRules[name]
-    return severity === 'critical' && isAboutDataLoss !== true && !isAboutGroup(name) && name !== 'KafkaMigrationUnsafe'
+    const { severity, isAboutDataLoss, isRepairedByRestarts } = alertRules[name]
+    return severity === 'critical' && isAboutDataLoss !== true && !isAboutGroup(name) && isRepairedByRestarts !== true
   })
   return [...groupBy(pages, alertKeyOf)]
     .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -47,11 +47,12 @@ export function nextConditions(
   now: Instant,
   isNeeded: (quorum: QuorumKind) => boolean,
   adding: Adding = nothingAdded,
+  mayLosePackets = false,
 ): readonly ConditionState[] {
   // Index only the conditions that have a history. This runs for every fact, and on a healthy cluster there are none.
   const known = new Map(before.filter(hasHistory).map((entry) => [keyOf(entry), entry]))
   const previousOf = (entry: ConditionKey) => (known.size === 0 ? undefined : known.get(keyOf(entry)))
-  const measured = { view, judgement, isNeeded, adding }
+  const measured = { view, judgement, isNeeded, adding, mayLosePackets }
   const timed = (condition: ConditionName, reading: FaultReading): ConditionState => {
     const { broker = '', kind = '', from, waitSeconds = rowOf(condition).waitSeconds } = reading
     const previous = previousOf({ condition, broker, kind })

@@ -73,6 +73,8 @@ export interface Measured {
   readonly judgement: Judgement
   readonly isNeeded: (quorum: QuorumKind) => boolean
   readonly adding: Adding
+  /** The exporter's own network may be losing packets (`mayLosePackets` in own-trouble.ts). */
+  readonly mayLosePackets: boolean
 }
 
 /** Whether a timed fault holds at one moment. conditions.ts adds how long it has held. */
@@ -145,6 +147,11 @@ export interface Firing<Name extends string = string> {
   readonly unless?: (situation: Situation, subject: FaultSubject) => boolean
   /** An urgent alert is sent immediately, even if other alerts are already firing. */
   readonly isUrgent?: true
+  /**
+   * A critical alert that still fires after its fault is over delays stops. Set this if the fault's repair continues with
+   * a rolling restart, which must not be delayed.
+   */
+  readonly isRepairedByRestarts?: true
 }
 
 /** What a healthy cluster means for an alert whose fault has been unknown for minutes. */

@@ -581,6 +581,7 @@ export const faultKinds = {
     alert: critical('KafkaMigrationUnsafe', 'The migration to KRaft has put failover or the metadata at risk.', {
       ...ofMigration,
       forMs: 30_000,
+      isRepairedByRestarts: true,
     }),
   },
   migration_stuck: {

@@ -2,7 +2,6 @@
 import { isRowOf, isSpare } from '../../../model/facts/canary-topic.ts'
 import { listLength } from '../../../model/helpers/int-lists.ts'
 import { wallOf } from '../../../model/time/instant.ts'
-import type { View } from '../../../model/view.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { hasCopiesAt } from '../../../model/facts/service.ts'
 import {
@@ -33,17 +32,19 @@ export function clusterUnreachable({ judgement }: Measured): Readings {
 export const smallQuorumWaitSeconds = 30
 
 /**
- * The wait of `quorum_lost` while a ZooKeeper server still serves. Without a quorum, that server stops serving within
- * `syncLimit` ticks, which is 4 to 15 s. The usual wait has passed by then, so the alert fires at that moment.
+ * The wait of `quorum_lost` while a ZooKeeper server still serves, and the exporter may be losing packets. Without a
+ * quorum, that server stops serving within `syncLimit` ticks, which is 4 to 15 s. The usual wait has passed by then, so
+ * the alert fires at that moment.
  */
 const stillServingWaitSeconds = 20
 
-export function quorumLost({ view, judgement, isNeeded }: Measured): Readings {
+export function quorumLost(measured: Measured): Readings {
+  const { judgement, isNeeded } = measured
   return [...judgement.quorums].map(([kind, verdict]) => {
     // Ignore a quorum that Kafka does not need, because ZooKeeper is stopped on purpose after a migration to KRaft.
     const holds = isNot(seemsAvailable(verdict)) && isNeeded(kind)
     if (isSmallQuorum(verdict)) return { kind, holds, waitSeconds: smallQuorumWaitSeconds }
-    return { kind, holds, ...(kind === 'zookeeper' && holds !== false && ifOnlyUnanswered(view.zookeeper, holds)) }
+    return { kind, holds, ...(kind === 'zookeeper' && holds !== false && ifOnlyUnanswered(measured, holds)) }
   })
 }
 
@@ -51,7 +52,8 @@ export function quorumLost({ view, judgement, isNeeded }: Measured): Readings {
  * How to time a lost ZooKeeper quorum if only unanswered polls suggest it. The exporter's own packet loss hides one
  * server after the other for a few seconds, and those periods must not add up to a page.
  */
-function ifOnlyUnanswered(ensemble: View['zookeeper'], holds: true | undefined): Partial<FaultReading> {
+function ifOnlyUnanswered({ view, mayLosePackets }: Measured, holds: true | undefined): Partial<FaultReading> {
+  const ensemble = view.zookeeper
   const servers = [...(ensemble?.value.servers.values() ?? [])]
   const unanswered = servers.filter(({ failure }) => failure?.reason === 'hung' || failure?.reason === 'timeout')
   const serving = servers.filter(
@@ -61,7 +63,7 @@ function ifOnlyUnanswered(ensemble: View['zookeeper'], holds: true | undefined):
     return {}
   // Enough servers respond again, although the leader is not among them.
   if (holds === undefined) return serving.length > 0 ? { restartsTimer: true } : {}
-  if (serving.length > 0) return { waitSeconds: stillServingWaitSeconds, staysOverdue: true }
+  if (serving.length > 0) return mayLosePackets ? { waitSeconds: stillServingWaitSeconds, staysOverdue: true } : {}
   // No server responds. The wait begins when the last one stopped responding.
   const lastSilentAt = Math.max(...unanswered.map(({ silentSince = -Infinity }) => silentSince))
   return { from: wallOf(lastSilentAt, ensemble.at), staysOverdue: true }

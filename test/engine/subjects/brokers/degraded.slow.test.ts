@@ -308,6 +308,21 @@ describe('ISR flapping', () => {
     expect(cluster.run(20).named).toEqual({})
   })
 
+  it('keeps naming a follower that drops out every four minutes, until it has stayed in sync for longer', () => {
+    const cluster = flap('3<1 3<2', 1)
+    const inSyncFor = (ms: number) => {
+      cluster.store.pass(ms)
+      return cluster.run(2).named
+    }
+    const named = [1, 2, 3, 4].map(() => {
+      const beforeDrop = inSyncFor(200_000)
+      cluster.block('3<1 3<2').run(36).block('').run(4)
+      return beforeDrop
+    })
+    expect(named).toEqual([{}, {}, { 3: 'isr_flapping' }, { 3: 'isr_flapping' }])
+    expect(inSyncFor(360_000)).toEqual({})
+  })
+
   it('does not revive an ended flap when the follower joins another ISR, but does at its next drop', () => {
     const cluster = new ReplicatingCluster('123 132 231 213 312 321 123 213')
     const added = cluster.partitions.slice(-2)

@@ -105,16 +105,21 @@ it("raises only the broker's alert for one host, also if the voter's episodes en
 })
 
 it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
-  ['two servers hang for 12 s, and the third keeps serving', false, (cluster) => cluster.run(12, { hung: [1, 2] })],
+  ['two servers hang for 8 s, and nothing else was late', true, (cluster) => cluster.run(8, { hung: [1, 2] })],
+  [
+    'two servers hang for 12 s after a late probe of a broker, and the third keeps serving',
+    false,
+    (cluster) => cluster.run(2, { slowBrokers: [3] }).run(12, { hung: [1, 2] }),
+  ],
   [
     'the leader hangs, and each follower joins it now and then',
     false,
     (cluster) => [2, 3, 2, 3].reduce((each, id) => each.run(4, { hung: [1, id] }).run(4, { hung: [1] }), cluster),
   ],
   [
-    'two servers hang, and the third stops serving',
+    'two servers hang after a late probe of a broker, and the third stops serving',
     true,
-    (cluster) => cluster.run(6, { hung: [1, 2] }).run(2, { hung: [1, 2], notServing: 3 }),
+    (cluster) => cluster.run(2, { slowBrokers: [3] }).run(6, { hung: [1, 2] }).run(2, { hung: [1, 2], notServing: 3 }),
   ],
   ['all servers hang for 8 s', true, (cluster) => cluster.run(8, { hung: [1, 2, 3] })],
 ])('if %s, KafkaQuorumLost fires: %s', (_, fires, play) => {
