@@ -423,6 +423,20 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
       <<: *texts
 
+  # The exporter fires this when writes with acks=all keep stalling briefly, and no unstable server explains that.
+  # Default wait: 130 s.
+  - alert: KafkaAcksAllWritesUnstable
+    expr: |-
+      max by (job, namespace, cluster, kafka_cluster) (
+        kafka_ha_alert_firing_text_id{alertname="KafkaAcksAllWritesUnstable"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaAcksAllWritesUnstable"}[5m])
+      ) > 0
+    labels: *warning
+    annotations:
+      summary: Writes with acks=all stall again and again.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Writes with acks=all stall again and again. This may be out of date: no exporter has details now. Look for packet loss between the brokers, and for ReplicaFetcher errors in their logs. Run may-stop before you restart another broker.{{ end }}
+      <<: *texts
+
   # The exporter fires this when the znode /controller and the metadata name different controllers.
   # Default wait: 3 min.
   - alert: KafkaControllerDisputed
@@ -521,6 +535,9 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A replica of a compacted topic is no longer compacted, and keeps growing. This may be out of date: no exporter has details now. Search the brokers' logs for errors of kafka-log-cleaner-thread.{{ end }}
       <<: *texts
 
+- name: kafka-ha-kafka-2
+  interval: 5s
+  rules:
   # The exporter fires this when clients have taken over 20 producer ids a second for 9 minutes.
   # Default wait: 30 s.
   - alert: KafkaProducerIdFlood
@@ -535,9 +552,6 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Clients keep creating producers, whose ids fill the brokers' heap. This may be out of date: no exporter has details now. Find the application that creates a producer for each record or request.{{ end }}
       <<: *texts
 
-- name: kafka-ha-kafka-2
-  interval: 5s
-  rules:
   # The exporter fires this when a topic has received no record for longer than its max-silence in topic.limits.
   # Default wait: 30 s.
   - alert: KafkaTopicSilent

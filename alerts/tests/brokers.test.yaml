@@ -221,3 +221,22 @@ tests:
       - expr: ALERTS{alertname="KafkaBrokerCrashLooping",alertstate="firing"} + 0
         eval_time: 5m15s
         exp_samples: []
+
+  - name: 'KafkaAcksAllWritesUnstable: fires, and resolves'
+    interval: 15s
+    input_series:
+      - series: kafka_ha_alert_state{job="kafka",instance="a",alertname="KafkaAcksAllWritesUnstable",agreement="all"}
+        values: 2x8 0x8
+      - series: kafka_ha_alert_firing{job="kafka",instance="a",alertname="KafkaAcksAllWritesUnstable"}
+        values: 1x8 stale
+    promql_expr_test:
+      - expr: ALERTS{alertname="KafkaAcksAllWritesUnstable",alertstate="firing"} + 0
+        eval_time: 1m30s
+        exp_samples:
+          - {
+              labels: '{alertname="KafkaAcksAllWritesUnstable",alertstate="firing",severity="warning",component="kafka",job="kafka"}',
+              value: 1,
+            }
+      - expr: ALERTS{alertname="KafkaAcksAllWritesUnstable",alertstate="firing"} + 0
+        eval_time: 4m
+        exp_samples: []

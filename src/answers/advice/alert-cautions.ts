@@ -135,6 +135,7 @@ const rows: Readonly<Partial<Record<AlertName, readonly Row[]>>> = {
   // The exporter's own text has this caution already, with its duration.
   KafkaBrokerCrashLooping: [{ ...askFirst, given: () => [] }],
   KafkaBrokerUnstable: [askFirst],
+  KafkaAcksAllWritesUnstable: [askFirst],
   KafkaPartitionsUnderReplicated: [askFirst],
   KafkaLogDirOffline: [askFirst],
   KafkaDiskAlmostFull: [askFirst],

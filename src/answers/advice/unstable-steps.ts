@@ -27,10 +27,13 @@ const askFirst = caution('stop', 'Run may-stop before you restart another server
 
 export const unstableWords: Words = (step, situation) => {
   const { kind, targets } = step
-  const episodes = kind === 'topic' ? [] : targets.flatMap(({ id }) => episodesOf(situation, { kind, id }).episodes)
+  const records = kind === 'topic' ? [] : targets.map(({ id }) => episodesOf(situation, { kind, id }))
+  const episodes = records.flatMap((record) => record.episodes)
+  const isLossy = records.some(({ instability }) => instability?.isLossy === true)
   return {
     instruction: `Find out why ${targetsText(step)} keeps pausing.`,
     details: [
+      ...(isLossy ? ['Lost packets cause such delays, so first run nstat TcpRetransSegs twice on its host.'] : []),
       "Long pauses in its GC log point to the heap, throttled periods in its cgroup's cpu.stat to the CPU limit, and errors in ip -s link to the network. Otherwise check its disk's latency.",
       ...(episodes.some(({ isConfirmed }) => isConfirmed)
         ? []

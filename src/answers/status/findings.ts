@@ -73,7 +73,9 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
   const plain = problems.map((problem) => findingOf(state, problem, false, option))
   const isUncertain = (each: TypedFinding): boolean =>
     isOutage(each) || each.severity === 'unknown' || each.kind === 'min_isr_unread' || each.kind === 'cannot_connect'
-  const serves = ![...plain, ...trailing].some(isUncertain)
+  // On a link that loses packets, one client's connection can stall for half a minute while the exporter's works.
+  const hasLossyLink = problems.some(({ unstable }) => unstable?.isLossy === true)
+  const serves = !hasLossyLink && ![...plain, ...trailing].some(isUncertain)
   const worded = serves ? problems.map((problem) => findingOf(state, problem, true, option)) : plain
   const ordered = largestOutageFirst(state, withoutRepeatedSteps(worded))
   const notices = serves ? trailing.map((each) => ({ ...each, text: each.whileServing ?? each.text })) : trailing

@@ -54,7 +54,7 @@ import { withQuote } from '../advice/repeated-error-text.ts'
 import { absentVotersOf } from '../../engine/questions/servers/repeated-errors.ts'
 import { unstableClause } from '../advice/unstable-steps.ts'
 
-/** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
+/** Only if `serves` is true may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
   const { kind, steps } = problem
   const { advice, text, figures = [], ...wording } = problemTexts[kind](situation, { ...problem, serves, option })
@@ -111,7 +111,10 @@ const ofMigration: ProblemText = (situation, { migration }) => ({
 
 const ofUnstable: ProblemText = (situation, { unstable, serves }) => {
   const clause = unstable === undefined ? '' : `${unstableClause(situation, unstable)}.`
-  return { text: serves ? `Serving, but ${clause}` : capitalize(clause) }
+  const text = serves ? `Serving, but ${clause}` : capitalize(clause)
+  return {
+    text: unstable?.isLossy === true ? `${text} Many of its responses are late, so clients may time out.` : text,
+  }
 }
 
 const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {

@@ -10,6 +10,7 @@ import {
 } from '../../model/facts/response-times.ts'
 import { failed, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
+import { DelayedResponses } from '../net/delayed-responses.ts'
 import { ResponseTime } from '../net/response-time.ts'
 import type { ApiName, Call } from './api.ts'
 import type { Connection } from './connection.ts'
@@ -47,6 +48,7 @@ export interface WaitsSetup {
 
 export class ProbeWaits {
   readonly #responseTime = new ResponseTime()
+  readonly #delayed = new DelayedResponses()
   /**
    * The time until which a quota keeps the broker from reading a connection (KIP-219), on the clock of `unblockedNow`.
    */
@@ -77,9 +79,14 @@ export class ProbeWaits {
     return this.#responseTime.ms
   }
 
+  get delayedPercent(): number {
+    return this.#delayed.percent
+  }
+
   /** Call this when the server's process has exited, because the next process starts with the usual deadline. */
   forget(): void {
     this.#responseTime.forget()
+    this.#delayed.forget()
     this.#waiting = undefined
     this.#lastSlow = { at: -Infinity, isRepeated: false }
     this.#setup.measured?.(0)
@@ -149,6 +156,7 @@ export class ProbeWaits {
     const tookMs = Math.max(0, now - this.#readFrom(connection, sentAt) - heldMs)
     this.#mutedUntil.set(connection, now + throttleMs - heldMs)
     if (probeApis.has(call.api) || tookMs > this.responseMs) this.#responseTime.note(tookMs)
+    if (probeApis.has(call.api)) this.#delayed.note(tookMs)
     if (tookMs > slowResponseMs) this.#noteSlow(sentAt, now)
     else if (probeApis.has(call.api))
       this.#hasPauseEnded = this.responseMs > slowResponseMs && !this.#lastSlow.isRepeated

@@ -129,6 +129,11 @@ export class Prober<V> {
     return this.#waits.responseMs
   }
 
+  /** The share of the recent probes that were delayed (net/delayed-responses.ts). */
+  get delayedPercent(): number {
+    return this.#waits.delayedPercent
+  }
+
   /** Whether the address counts as up, but its response is later than its slowness explains. */
   get isLate(): boolean {
     return this.state?.up === true && this.#waits.isLate

@@ -51,6 +51,9 @@ const firstPollTimeoutMs = 1_000
  */
 const responseTimesIntervalMs = 10_000
 
+/** A smaller share of delayed probes is not reported, because any busy machine has it. */
+const minDelayedPercent = 10
+
 export class LivenessSource implements Source<Liveness> {
   readonly apis = ['ApiVersions', 'Metadata', 'DescribeConfigs']
   readonly pace: Pace
@@ -70,7 +73,7 @@ export class LivenessSource implements Source<Liveness> {
   #overrides: Partial<BrokerView> = {}
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined
-  #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'oversized' | 'slow' | 'late'> = {}
+  #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'oversized' | 'slow' | 'late' | 'delayed'> = {}
   /** The last new result, and when it was built (`mono` ms). */
   #last: { readonly result: Liveness; readonly at: number } | undefined
   /** Called when a target's state changes during a poll. */
@@ -111,12 +114,14 @@ export class LivenessSource implements Source<Liveness> {
     const oversized = this.#options.gates?.sizes.oversized ?? []
     const slow = this.#slowTargets()
     const late = [...this.#probers].flatMap(([text, { isLate }]) => (isLate ? [text] : []))
+    const delayed = this.#delayedTargets()
     const fromGates = {
       ...(unanswered && { unanswered }),
       ...(throttled.length > 0 && { throttled }),
       ...(oversized.length > 0 && { oversized }),
       ...(slow.size > 0 && { slow }),
       ...(late.length > 0 && { late }),
+      ...(delayed.size > 0 && { delayed }),
     }
     if (!isDeepStrictEqual(fromGates, this.#fromGates) || this.#areResponseTimesDue) this.#cachedResult = undefined
     this.#fromGates = fromGates
@@ -139,6 +144,11 @@ export class LivenessSource implements Source<Liveness> {
       if (times !== undefined) slow.set(text, times)
     }
     return slow
+  }
+
+  #delayedTargets(): ReadonlyMap<string, number> {
+    const all = Array.from(this.#probers, ([text, { delayedPercent }]) => [text, delayedPercent] as const)
+    return new Map(all.filter(([, percent]) => percent >= minDelayedPercent))
   }
 
   get #areResponseTimesDue(): boolean {

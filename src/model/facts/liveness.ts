@@ -118,6 +118,11 @@ export interface Liveness {
    * are none.
    */
   readonly late?: readonly string[]
+  /**
+   * `host:port` -> how many of its last 60 probes were delayed by 200 ms or more, in percent. Lists only shares of 10 % or
+   * more, and is absent if there are none.
+   */
+  readonly delayed?: ReadonlyMap<string, number> | undefined
   /** The addresses at which the exporter's request quota is exhausted. Absent if there are none. */
   readonly throttled?: readonly string[]
   /** The responses whose size has paused their requests. Absent if there are none. */

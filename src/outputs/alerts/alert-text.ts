@@ -151,6 +151,12 @@ const rows: Readonly<Record<AlertName, Row>> = {
     when: 'a broker keeps being unresponsive, slow or stalled, or has stopped three times in 10 minutes without a turn',
     title: (broker) => `unstable ${broker}`,
   },
+  KafkaAcksAllWritesUnstable: {
+    when: 'writes with acks=all keep stalling briefly, and no unstable server explains that',
+    title: () => 'recurring stalls of writes',
+    standsAlone: true,
+    otherwise: 'Look for packet loss between the brokers, and for ReplicaFetcher errors in their logs.',
+  },
   KafkaVoterUnstable: {
     when: 'a voter keeps being unresponsive, or has stopped three times in 10 minutes without a turn',
     title: (address) => `unstable voter ${address}`,

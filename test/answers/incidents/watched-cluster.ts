@@ -54,6 +54,8 @@ export class WatchedCluster {
   isIdle = false
   /** Broker id -> the slow response time of its probes, in ms. */
   slow: ReadonlyMap<number, number> = new Map()
+  /** Broker id -> the share of its probes that were delayed, in percent. */
+  delayed: ReadonlyMap<number, number> = new Map()
   #second = 0
   readonly #unansweredSince = new Map<number, number>()
   readonly #down = new Map<number, { readonly reason: FailureReason; readonly at: number }>()
@@ -210,7 +212,13 @@ export class WatchedCluster {
     }
     const slow = new Map([...this.slow].map(([id, probeMs]) => [textOf(id), { probeMs }]))
     const probes = liveness({ 1: probe(1), 2: probe(2), 3: probe(3) })
-    this.store.receives('liveness', slow.size === 0 ? probes : { ...probes, slow })
+    const delayed = new Map([...this.delayed].map(([id, percent]) => [textOf(id), percent]))
+    const lastAddresses = new Map(ids.map((id) => [id, textOf(id)]))
+    this.store.receives('liveness', {
+      ...probes,
+      ...(slow.size > 0 && { slow }),
+      ...(delayed.size > 0 && { delayed, lastAddresses }),
+    })
     if (this.lacksMetadata || !ids.some((id) => probe(id).up)) return
     const isShown = (id: number): boolean =>
       this.isrDelaySeconds === 0 ||

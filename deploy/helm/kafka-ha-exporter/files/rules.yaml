@@ -70,6 +70,7 @@ alerts:
   - KafkaVoterUnstable
   - KafkaControllerUnstable
   - KafkaUncleanLeaderElection
+  - KafkaAcksAllWritesUnstable
   - KafkaControllerDisputed
   - KafkaAddressWrong
   - KafkaInternalTopicUnusable
@@ -784,6 +785,30 @@ groups:
             max by (@cluster@, topic) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaUncleanLeaderElection"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaUncleanLeaderElection"}[5m])
             ) > 0
+        - alert: KafkaAcksAllWritesUnstable
+          expr: |-
+            max by (@cluster@) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaAcksAllWritesUnstable"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaAcksAllWritesUnstable"}[5m])
+            ) > 0
+            unless on (@cluster@) min by (@cluster@) (last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaAcksAllWritesUnstable"}[2m])) == 0
+            unless on (@cluster@) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaAcksAllWritesUnstable"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaAcksAllWritesUnstable"}[2m]) == 1)
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: Writes with acks=all stall again and again.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Writes with acks=all stall again and again. This may be out of date: no exporter has details now. Look for packet loss between the brokers, and for ReplicaFetcher errors in their logs. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          plainExpr: |-
+            max by (@cluster@) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaAcksAllWritesUnstable"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaAcksAllWritesUnstable"}[5m])
+            ) > 0
         - alert: KafkaControllerDisputed
           expr: |-
             max by (@cluster@) (
@@ -952,6 +977,9 @@ groups:
             max by (@cluster@) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaCompactionStopped"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCompactionStopped"}[5m])
             ) > 0
+    - name: kafka-ha-kafka-2
+      interval: '@interval@'
+      rules:
         - alert: KafkaProducerIdFlood
           expr: |-
             max by (@cluster@) (
@@ -976,9 +1004,6 @@ groups:
             max by (@cluster@) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaProducerIdFlood"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaProducerIdFlood"}[5m])
             ) > 0
-    - name: kafka-ha-kafka-2
-      interval: '@interval@'
-      rules:
         - alert: KafkaTopicSilent
           expr: |-
             max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(

@@ -30,7 +30,7 @@ export function crashLoopOf(situation: Situation, id: number): FailureRun | unde
   return loop && failureRunOf(id, failures, situation.at)
 }
 
-/** One slow probe takes less than this. Any busy machine causes one now and then, so that alone excuses no hang. */
+/** A single slow probe takes less than this. It is no sign of packet loss, because any busy machine has one now and then. */
 const maxSlowProbeMs = 3_000
 
 /**

@@ -40,8 +40,8 @@ export const quietMs = 120_000
  */
 export const repeatWithinMs = 600_000
 /**
- * The least time that the short episodes must add up to, so that two long failures and one slow response of a second are
- * no pattern. For a threshold of three episodes, the short ones are all but the two longest.
+ * For a threshold of N episodes, the least time that remains without the N - 1 longest episodes. So two long failures
+ * and one slow response of a second are no recurring fault.
  */
 const minRestMs = 2_500
 

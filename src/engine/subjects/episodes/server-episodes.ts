@@ -20,6 +20,8 @@ export interface ServerEpisode extends Episode {
 /** `restarts`: the server's process keeps exiting. `pauses`: it keeps running, and is unresponsive, slow or stalled. */
 export interface Instability extends Recurrence {
   readonly pattern: 'pauses' | 'restarts'
+  /** Many of the server's responses between the pauses are delayed too, as on a link that loses packets. */
+  readonly isLossy: boolean
 }
 
 /**
@@ -111,6 +113,13 @@ export const pauseRule: RecurrenceRule = {
   ],
 }
 
+/**
+ * The rule for a broker whose link loses packets. Each connection waits for its own retransmissions, so the exporter sees
+ * few of the waits. With a loss of 20 %, real producers were late for a third of the time, and the exporter saw an episode
+ * of 2 s about every 30 s.
+ */
+const lossyRule: RecurrenceRule = { windowMs: pauseRule.windowMs, thresholds: [{ count: 2, totalMs: 0 }] }
+
 /** Two stops are too few, because the second may be an operator's correction of the first. */
 const restartRule: RecurrenceRule = { windowMs: repeatWithinMs, thresholds: [{ count: 3, totalMs: 0 }] }
 
@@ -144,13 +153,17 @@ export function instabilityOf(
   episodes: readonly ServerEpisode[],
   before: Instability | undefined,
   now: number,
+  isLossy = false,
 ): Instability | undefined {
   const judge = (pattern: Instability['pattern'], some: readonly Episode[], rule: RecurrenceRule) => {
     const recurrence = recurrenceOf(some, rule, now, before?.pattern === pattern)
-    return recurrence && { ...recurrence, pattern }
+    return recurrence && { ...recurrence, pattern, isLossy: isLossy && pattern === 'pauses' }
   }
   const exits = episodes.filter(({ symptom }) => symptom === 'exited')
   const pauses = episodes.filter(({ symptom }) => symptom !== 'exited')
   const hasCleanStop = exits.some(({ mayBeCleanStop }) => mayBeCleanStop === true)
-  return judge('restarts', hasCleanStop ? exits : [], restartRule) ?? judge('pauses', pauses, pauseRule)
+  return (
+    judge('restarts', hasCleanStop ? exits : [], restartRule) ??
+    judge('pauses', pauses, isLossy ? lossyRule : pauseRule)
+  )
 }

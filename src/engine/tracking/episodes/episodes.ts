@@ -14,6 +14,7 @@ import {
   type EpisodeRecords,
 } from '../../subjects/episodes/server-episodes.ts'
 import { lifecycleKey, type ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
+import { hasLossyLink } from './lossy-link.ts'
 import { currentEpisodeOf, isStoppedInTurn, slowProbeMsOf } from './observations.ts'
 
 /** Returns the same map if no record has changed. `previousAt` is the time of the previous judgement (`mono` ms). */
@@ -50,7 +51,7 @@ function observed(
   if (isStoppedInTurn(lifecycle, situation)) return lastedUntilNow ? takenBack() : record
   if (isContradicted(situation, lifecycle)) return lastedUntilNow && !last.isConfirmed ? takenBack() : record
 
-  const seen = currentEpisodeOf(lifecycle, record.probeMs, situation)
+  const seen = currentEpisodeOf(lifecycle, record, situation)
   const probeMs = slowProbeMsOf(lifecycle, situation)
   if (seen === undefined) return probeMs === record.probeMs ? record : { ...record, probeMs }
   const next = { ...withEpisode(record, seen), probeMs }
@@ -63,8 +64,9 @@ function judged(
   record: EpisodeRecord,
   lifecycle: ServerLifecycle,
   records: EpisodeRecords,
-  { at, history }: Situation,
+  situation: Situation,
 ): EpisodeRecord {
+  const { at, history } = situation
   if (record.episodes.length === 0 && record.instability === undefined) return record
   const episodes = withoutOld(record.episodes, at.mono)
   const servers = [...history.lives.values()]
@@ -73,10 +75,11 @@ function judged(
     episodes,
     peers.flatMap((peer) => records.get(lifecycleKey(peer))?.episodes ?? []),
   )
-  const ifAllCount = instabilityOf(unplanned, record.instability, at.mono)
+  const isLossy = hasLossyLink(lifecycle, record.instability?.isLossy === true, situation)
+  const ifAllCount = instabilityOf(unplanned, record.instability, at.mono, isLossy)
   // Exits count in any case, because lost packets and a starved CPU close no port.
   const certain = unplanned.filter(({ isConfirmed, symptom }) => isConfirmed || symptom === 'exited')
-  const isDoubtful = ifAllCount !== undefined && isOwnTrouble(lifecycle, servers, records, at.mono)
+  const isDoubtful = ifAllCount !== undefined && !isLossy && isOwnTrouble(lifecycle, servers, records, at.mono)
   const instability = isDoubtful ? instabilityOf(certain, record.instability, at.mono) : ifAllCount
   const isSame = episodes === record.episodes && isDeepStrictEqual(instability, record.instability)
   return isSame ? record : { ...record, episodes, instability }

@@ -6,11 +6,12 @@ import { lifecycleOf, mayBeCleanStop, settlingMs } from '../../questions/servers
 import { serverPresenceOf } from '../../questions/servers/reachability.ts'
 import type { Situation } from '../../situation.ts'
 import { stillWorks } from '../../subjects/brokers/degraded.ts'
-import type { ServerEpisode } from '../../subjects/episodes/server-episodes.ts'
+import type { EpisodeRecord, ServerEpisode } from '../../subjects/episodes/server-episodes.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { minDowntimeMs, type ServerLifecycle, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { unresponsiveSinceOf } from '../failovers/servers.ts'
 import { isInMaintenance, maintainedIn } from '../turn-phases.ts'
+import { hasLossyLink } from './lossy-link.ts'
 
 /** A slow response stays in a broker's response time for three probes, which take up to this long. */
 const slowResponseShowsMs = 3_000
@@ -31,10 +32,10 @@ export function slowProbeMsOf({ kind, id }: ServerLifecycle, { view }: Situation
   return kind === 'broker' ? slowBrokerTimes(view).get(Number(id))?.probeMs : undefined
 }
 
-/** `lastProbeMs` is `slowProbeMsOf` at the previous judgement. */
+/** `record` is the server's record as of the previous judgement. */
 export function currentEpisodeOf(
   lifecycle: ServerLifecycle,
-  lastProbeMs: number | undefined,
+  record: EpisodeRecord,
   situation: Situation,
 ): ServerEpisode | undefined {
   const { kind, state, outage, hasResponded, returnedAt = -Infinity } = lifecycle
@@ -42,7 +43,11 @@ export function currentEpisodeOf(
   if (outage !== undefined) return whileUnresponsive(lifecycle, outage, situation)
   // A new process is slow while it loads its coordinators and catches up.
   if (kind !== 'broker' || situation.at.mono - returnedAt < settlingMs) return undefined
-  return whileStalled(lifecycle, situation) ?? whileSlow(lifecycle, lastProbeMs, situation)
+  return (
+    whileStalled(lifecycle, situation) ??
+    whileSlow(lifecycle, record.probeMs, situation) ??
+    whileAwaitedOnLossyLink(lifecycle, record, situation)
+  )
 }
 
 function whileUnresponsive(
@@ -76,8 +81,8 @@ function firstUnansweredAt({ kind, id }: ServerLifecycle, outage: ServerOutage, 
 }
 
 /**
- * The episode of a broker that responds, and keeps replication or writes from advancing. A broker looks like that too
- * while the quorum is lost, and just after any broker was unresponsive.
+ * The episode of a broker that responds, and keeps replication or writes from advancing. There is none while the quorum
+ * is lost, or just after any broker was unresponsive, because a healthy broker then shows the same symptoms.
  */
 function whileStalled(lifecycle: ServerLifecycle, situation: Situation): ServerEpisode | undefined {
   const { at, judgement, history } = situation
@@ -107,6 +112,19 @@ function whileSlow(
 
 /** A healthy follower can delay a commit by 1.5 s, and on a busy cluster some partition always has a shorter standstill. */
 const minWaitMs = 2_000
+
+/** A short wait of writes does not show which replica it was for, unless one replica's link loses packets. */
+function whileAwaitedOnLossyLink(
+  lifecycle: ServerLifecycle,
+  { instability }: EpisodeRecord,
+  situation: Situation,
+): ServerEpisode | undefined {
+  if (!hasLossyLink(lifecycle, instability?.isLossy === true, situation)) return undefined
+  const until = situation.at.mono
+  return haveWritesWaited(lifecycle, situation)
+    ? { from: until - minWaitMs, until, symptom: 'stalled', isConfirmed: true }
+    : undefined
+}
 
 /**
  * Whether the leader of a partition with this broker in its ISR reports that the high watermark stands still. Lost

@@ -6,7 +6,7 @@
  * compiler asks for its steps and its sentence. `npm run docs` then generates its Prometheus rule.
  */
 import type { FactName } from '../../../model/sources.ts'
-import { repeatWithinMs } from '../../subjects/episodes/recurrence.ts'
+import { quietMs, repeatWithinMs } from '../../subjects/episodes/recurrence.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { isUnstable } from '../../questions/quorum/instability.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
@@ -94,10 +94,14 @@ const ofMigration = {
 } as const
 const lossInTopic = { by: ['topic'], maxCount: 100, isAboutDataLoss: true } as const
 
+const whileStallsAreRead: IfUnknown = {
+  isObservable: (situation) => situation.sources.has('offsets') || isStale(situation, 'canary'),
+}
+
 const writesStalledAlert = critical('KafkaAcksAllWritesStalled', 'Writes with acks=all are stalled.', {
   agreement: 'all',
   isOver: 'reading',
-  ifUnknown: { isObservable: (situation) => situation.sources.has('offsets') || isStale(situation, 'canary') },
+  ifUnknown: whileStallsAreRead,
 })
 
 const ofUnstable = {
@@ -719,12 +723,21 @@ export const faultKinds = {
   },
   loss_unchecked: { ...note, detect: lostRecords.dataLossUnchecked, withoutBrokers: true, forStop: pastLoss },
 
-  /** It has no alert. `writes_stalled` pages only once the stalls add up to its wait. */
+  /** `writes_stalled` pages only once the stalls add up to its wait, which short stalls may never do. */
   stalls_recurring: {
     detect: unstable.stallsRecurring,
     severity: 'warning',
     shows: 'text',
     forStop: { refuses: 'recurring_stalls' },
+    alert: warning('KafkaAcksAllWritesUnstable', 'Writes with acks=all stall again and again.', {
+      ...endsSoon,
+      // The fault outlasts its last stall by `quietMs`, so the alert needs a further stall. If one broker is the cause, it
+      // is found unstable within this time, and alerts instead.
+      forMs: quietMs + 10_000,
+      inhibitedBy: ['KafkaAcksAllWritesStalled'],
+      isOver: 'reading',
+      ifUnknown: whileStallsAreRead,
+    }),
   },
   /** Critical alerts still fire although their faults are over, because those faults may return. */
   recovered: {

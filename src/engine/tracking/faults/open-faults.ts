@@ -69,9 +69,9 @@ export function hasNoOpenFault(question: StopQuestion): PremiseResult | undefine
 const refusingCauses = memoize((situation: GateSituation): readonly ObjectionCause[] => {
   const causes = allKinds.flatMap((kind) => {
     const { forStop }: Row = faultKinds[kind]
-    return 'refuses' in forStop && faultsOf(situation, [kind]).some(({ holds }) => holds === true)
-      ? [forStop.refuses]
-      : []
+    if (!('refuses' in forStop)) return []
+    const refuses = faultsOf(situation, [kind]).some(({ holds, allowsStops }) => holds === true && allowsStops !== true)
+    return refuses ? [forStop.refuses] : []
   })
   return [...new Set(causes)]
 })

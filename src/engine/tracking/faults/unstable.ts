@@ -12,22 +12,26 @@ import {
 import { instabilityOf, pauseRule, type Instability } from '../../subjects/episodes/server-episodes.ts'
 import { maxStandstillMs } from '../../subjects/partitions/stalls.ts'
 import type { ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
-import { presentWith, type Detection, type FaultSubject } from './fault.ts'
+import type { Detection, FaultSubject } from './fault.ts'
 
 export interface UnstableServer extends Pick<ServerLifecycle, 'kind' | 'id'>, Instability {}
 
 type Unstable = Detection<UnstableServer | undefined>
 
 /**
- * Whether one server is unstable. `holds: false` resolves its alert, so it needs evidence: the server's state is known,
- * and this process has run for long enough to have seen the next episode. Otherwise `holds` is undefined.
+ * The detection of a fault that is not recurring. `holds: false` resolves its alert, so it needs evidence: the subject's
+ * state is known, and this process has run for long enough to have seen the next episode. Otherwise `holds` is undefined.
  */
+function absence({ at, judgement }: Situation, isKnown: boolean): Detection<undefined> {
+  const isWatched = isKnown && at.mono - judgement.startedAt >= quietMs
+  return { holds: isWatched ? false : undefined, allowsStops: true, detail: undefined }
+}
+
 function detectionOf(situation: Situation, lifecycle: ServerLifecycle, subject: FaultSubject): Unstable {
   const { kind, id, state } = lifecycle
   const { instability } = episodesOf(situation, lifecycle)
   if (instability !== undefined) return { subject, holds: true, detail: { kind, id, ...instability } }
-  const isWatched = state !== 'unknown' && situation.at.mono - situation.judgement.startedAt >= quietMs
-  return { subject, holds: isWatched ? false : undefined, allowsStops: true, detail: undefined }
+  return { subject, ...absence(situation, state !== 'unknown') }
 }
 
 /** The unstable brokers. If a broker's exits are also a crash loop, only `broker_crash_loop` reports them. */
@@ -102,15 +106,15 @@ export function recurringStallsOf({ conditions, history, at }: Situation): Recur
 }
 
 /**
- * Holds between recurring stalls that no unstable server explains. A link that loses packets stalls single partitions,
- * and often too briefly to show which of its ends is at fault.
+ * Recurring stalls that no unstable server explains, as when a link between two brokers fails now and then. During a stall
+ * the premises of may-stop decide, because a restart may be the repair.
  */
-export function stallsRecurring(situation: Situation): readonly Detection<Recurrence>[] {
-  const isStalled = situation.conditions.some(
-    ({ condition, holds }) => condition === 'writes_stalled' && holds === true,
-  )
-  const recurrence = isStalled ? undefined : recurringStallsOf(situation)
-  return presentWith(recurrence !== undefined && unstableServers(situation).length === 0 ? recurrence : undefined)
+export function stallsRecurring(situation: Situation): readonly Detection<Recurrence | undefined>[] {
+  const { holds: isStalled } = situation.conditions.find(({ condition }) => condition === 'writes_stalled') ?? {}
+  const detail = recurringStallsOf(situation)
+  if (detail !== undefined && unstableServers(situation).length === 0)
+    return [{ holds: true, detail, ...(isStalled === true && { allowsStops: true }) }]
+  return [absence(situation, isStalled !== undefined)]
 }
 
 /** Whether the exporter no longer knows the server with this address, which resolves its alert. */

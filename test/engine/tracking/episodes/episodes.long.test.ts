@@ -267,6 +267,56 @@ describe('a broker that keeps pausing', () => {
   })
 })
 
+describe('delayed probes', () => {
+  function delayed(percents: Record<number, number>, cluster = watched()): Alerting {
+    cluster.delayed = new Map(Object.entries(percents).map(([id, percent]) => [Number(id), percent]))
+    return cluster
+  }
+  const slowTwice = (cluster: Alerting): Alerting =>
+    cluster.repeat(2, (each) => each.pass(25).respondSlowly([2], 1_500)).pass(5)
+
+  it('make a broker unstable at its second slow response, and the status does not say that it serves', () => {
+    const cluster = slowTwice(delayed({ 2: 35 }))
+    const { level, summary, advice } = headlineOf(cluster.store.state)
+    expect([level, summary]).toEqual([
+      'warning',
+      'Broker 2 is unstable: it was unresponsive 2 times in 30 s, for 3 s in all. Many of its responses are late, so clients may time out.',
+    ])
+    expect(advice).toContain('TcpRetransSegs')
+    expect([2, 3].map((id) => cluster.mayStop(id).causes.includes('unstable_server'))).toEqual([false, true])
+  })
+
+  it('keep the warning while their share varies, and end it after the repair', () => {
+    const cluster = slowTwice(delayed({ 2: 35 }))
+    expect(delayed({ 2: 15 }, cluster).pass(60).kinds).toEqual(['broker_unstable'])
+    expect(delayed({}, cluster).pass(2).level).toBe('ok')
+    expect(cluster.pass(60).changes.map(([, change]) => change)).toEqual([
+      'KafkaBrokerUnstable fires',
+      'KafkaBrokerUnstable resolves',
+    ])
+  })
+
+  it("make short stalls of writes that broker's episodes", () => {
+    const cluster = delayed({ 2: 35 }).repeat(2, (each) => {
+      each.isStalled = true
+      each.pass(5).isStalled = false
+      each.pass(20)
+    })
+    expect(cluster.kinds).toEqual(['broker_unstable'])
+  })
+
+  it.each<readonly [string, () => Alerting]>([
+    ['without a slow response', () => delayed({ 2: 50 }).pass(200)],
+    ['with one slow response', () => delayed({ 2: 50 }).respondSlowly([2], 1_500).pass(30)],
+    ['if they are under a quarter', () => slowTwice(delayed({ 2: 20 }))],
+    ["of all brokers, as with the exporter's own packet loss", () => slowTwice(delayed({ 1: 10, 2: 50, 3: 45 }))],
+    ['of two brokers in three', () => slowTwice(delayed({ 2: 50, 3: 10 }))],
+  ])('are no warning %s', (_, play) => {
+    const cluster = play()
+    expect([cluster.changes, cluster.kinds]).toEqual([[], []])
+  })
+})
+
 describe('nothing warns after', () => {
   it.each<readonly [string, (cluster: Alerting) => unknown]>([
     ['one pause', (cluster) => cluster.pauseBroker(2, 15, 40)],
@@ -398,6 +448,20 @@ describe('writes that keep stalling, with no server to blame', () => {
     expect(cluster.mayStop(3).text).toMatch(/^Not yet: .*have stalled 3 times/)
     expect(cluster.incidents).toHaveLength(1)
     expect([cluster.pass(100).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
+  })
+
+  it('raise one alert if they go on, which resolves within 3 minutes of the last', () => {
+    const changes = (cluster: Alerting) => cluster.changes.map(([, change]) => change)
+    expect(changes(stalls([5, 5, 5]).pass(200))).toEqual([])
+    const cluster = stalls([5, 5, 5, 5, 5, 5, 5, 5], 45)
+    expect(changes(cluster)).toEqual(['KafkaAcksAllWritesUnstable fires'])
+    expect(changes(cluster.pass(130)).slice(1)).toEqual(['KafkaAcksAllWritesUnstable resolves'])
+  })
+
+  it('leave the answer to the premises during a stall', () => {
+    const cluster = stalls([6, 6, 6])
+    cluster.isStalled = true
+    expect(cluster.pass(10).mayStop(3).causes).not.toContain('recurring_stalls')
   })
 
   it('keep the topics from OK between the stalls, and only so long', () => {
