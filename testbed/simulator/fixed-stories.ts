@@ -376,6 +376,36 @@ export const fixedStories: Readonly<Record<string, Story>> = {
       { after: 4, do: 'wait' },
     ],
   },
+  /** From the third pause on, the broker's expired session was taken for a clean stop. */
+  'pauses-that-outlast-the-session': {
+    setup: { mode: 'kraft', brokers: 3, topics: orders('123 231', 2), shortTimeouts: true, timing: 914 },
+    acts: [
+      ...[8, 19, 22, 21].flatMap((after) => [
+        { after, do: 'pause', broker: 1 } as const,
+        { after: 12, do: 'start', broker: 1 } as const,
+      ]),
+      { after: 5, do: 'wait' },
+    ],
+  },
+  /** The alert began between two pauses, when no incident was open, and its message had no link. */
+  'crash-loop-between-incidents': {
+    setup: {
+      mode: 'kraft',
+      brokers: 3,
+      topics: [...orders('123 231 312', 1), { name: 'payments', replicas: '1 3', minIsr: 1 }],
+      combined: true,
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 816,
+    },
+    acts: [
+      ...[8, 20, 19, 21].flatMap((after) => [
+        { after, do: 'pause', broker: 1 } as const,
+        { after: 7, do: 'start', broker: 1 } as const,
+      ]),
+      { after: 5, do: 'wait' },
+    ],
+  },
   ...stopStories,
   ...variedStories,
   ...reportStories,

@@ -46,6 +46,10 @@ function openIncidentId({ recorder }: IncidentLog): string | undefined {
   return recorder.isOpen && recorder.current?.isListed === true ? recorder.current.id : undefined
 }
 
+function newestIncidentId({ recorder }: IncidentLog): string | undefined {
+  return recorder.current?.isListed === true ? recorder.current.id : recorder.finished.at(-1)?.id
+}
+
 /**
  * The id of the incident to which an alert links. While the problem is present, that is the open incident, even if the
  * alert has kept firing since an earlier one. Afterwards it is the last incident in which the problem was present. A
@@ -58,8 +62,9 @@ export function incidentOfAlert(
 ): string | undefined {
   if (alertRules[alert.name].isAboutDataLoss === true) return lastLinked ?? incidents.idOf(alert)
   // A crash loop links to an incident although it has advice of its own. Its failures form an incident, which is closed
-  // between them, so the open incident cannot be used.
-  if (alert.name === 'KafkaBrokerCrashLooping') return lastLinked ?? incidents.idOf(alert)
+  // between them, so it links to the newest incident, open or not.
+  if (alert.name === 'KafkaBrokerCrashLooping')
+    return lastLinked ?? incidents.idOf(alert) ?? (alert.holds === true ? newestIncidentId(incidents) : undefined)
   if (!isFixedByNextSteps(alert.name)) return undefined
   const id = lastLinked ?? incidents.idOf(alert)
   return alert.holds === true && id !== undefined ? openIncidentId(incidents) : id

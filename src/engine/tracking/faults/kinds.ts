@@ -111,7 +111,7 @@ const ofUnstable = {
   withoutBrokers: true,
 } as const
 /** The fault itself holds for two minutes after its last episode, so its alert needs little more time. */
-const endsSoon = { agreement: 'all', resolvesAfterMs: 45_000, lingers: (): boolean => true } as const
+const endsSoon = { agreement: 'all', resolvesAfterMs: 30_000, lingers: (): boolean => true } as const
 
 const ofReplicas = { severity: 'warning', shows: 'steps', runbook: 'KafkaPartitionsUnderReplicated' } as const
 const note = { severity: 'note', shows: 'text' } as const

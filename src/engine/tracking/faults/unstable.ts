@@ -22,7 +22,7 @@ type Unstable = Detection<UnstableServer | undefined>
  * The detection of a fault that is not recurring. `holds: false` resolves its alert, so it needs evidence: the subject's
  * state is known, and this process has run for long enough to have seen the next episode. Otherwise `holds` is undefined.
  */
-function absence({ at, judgement }: Situation, isKnown: boolean): Detection<undefined> {
+function absence({ at, judgement }: Situation, isKnown: boolean): Detection {
   const isWatched = isKnown && at.mono - judgement.startedAt >= quietMs
   return { holds: isWatched ? false : undefined, allowsStops: true, detail: undefined }
 }

@@ -18,6 +18,7 @@ import { defaultSessionTimeoutMs, shortestZookeeperTimeoutMs } from '../../subje
 import { minDowntimeMs, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeregistration } from '../failovers/departure.ts'
+import { unresponsiveSinceOf } from '../failovers/servers.ts'
 import { sessionTimeoutMs } from './evidence.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
@@ -169,7 +170,9 @@ function isPresumedClean(broker: UnresponsiveBroker): boolean {
     history.mode === 'kraft'
       ? sessionTimeoutMs(id, situation)
       : shortestZookeeperTimeoutMs(judgement.sessions.get(id)?.timeoutMs, situation.view.configs?.value, id)
-  const mayHaveExpired = at.mono - answeredAt > minSessionShare * timeoutMs
+  // A broker counts as responding until its probe times out, so its heartbeats may have stopped seconds before that.
+  const silentSince = Math.min(answeredAt, unresponsiveSinceOf(situation, id) ?? Infinity)
+  const mayHaveExpired = at.mono - silentSince > minSessionShare * timeoutMs
   return !mayHaveExpired && (isDeregistered(id, situation) || hasLeftIsrsToStop(broker, answeredAt))
 }
 
