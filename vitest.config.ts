@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { optimizeLater } from './testbed/helpers/v8-flags.ts'
 
 // No project sets `retry`: a retry would hide a wrong value.
@@ -25,9 +26,20 @@ const chart = 'test/suites/deploy/chart.test.ts'
 const built = 'test/suites/built/*.test.ts'
 // Needs Chromium.
 const inBrowser = 'test/suites/browser/**'
+// Waits four minutes for an alert of a real Prometheus.
+const mostlyIdle = 'test/suites/docs/getting-started.slow.test.ts'
+
+/** Starts the idle file first, so that the others run during its wait. Vitest would start it late, because it is small. */
+class IdleFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isIdle = ({ moduleId }: TestSpecification): boolean => moduleId.endsWith(mostlyIdle)
+    return [...files.filter(isIdle), ...(await super.sort(files.filter((file) => !isIdle(file))))]
+  }
+}
 
 export default defineConfig({
   test: {
+    sequence: { sequencer: IdleFirst },
     // Outside CI, the default writes a missing snapshot and passes. `--update` overrides this.
     update: 'none',
     // Without it, a run of one file spends most of its time compiling the sources again.
