@@ -481,7 +481,7 @@ groups:
       <<: *texts
 
   # The exporter fires this when writes with acks=all keep stalling briefly, and no unstable server explains that.
-  # Default wait: 130 s.
+  # Default wait: 90 s.
   - alert: KafkaAcksAllWritesUnstable
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (

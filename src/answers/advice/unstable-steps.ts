@@ -33,7 +33,9 @@ export const unstableWords: Words = (step, situation) => {
   return {
     instruction: `Find out why ${targetsText(step)} keeps pausing.`,
     details: [
-      ...(isLossy ? ['Lost packets cause such delays, so first run nstat TcpRetransSegs twice on its host.'] : []),
+      ...(isLossy
+        ? ['Check for lost packets first: on its host, see whether nstat TcpRetransSegs keeps growing.']
+        : []),
       "Long pauses in its GC log point to the heap, throttled periods in its cgroup's cpu.stat to the CPU limit, and errors in ip -s link to the network. Otherwise check its disk's latency.",
       ...(episodes.some(({ isConfirmed }) => isConfirmed)
         ? []

@@ -27,7 +27,7 @@ export interface TypedFinding extends Finding, Pick<Wording, 'whileServing'> {
   readonly problem?: Problem
   /** The sentences of a problem's `text`. Figures change with each poll, so the headline leaves them out. */
   readonly parts?: { readonly claim: string; readonly causes: readonly string[]; readonly figures: readonly string[] }
-  /** Whether the problem's text may say "Serving": no finding leaves that in doubt. */
+  /** Whether the problem's text may say "Serving": no finding is critical or unknown, and no link loses packets. */
   readonly serves?: boolean
   /** Set if the headline covers this finding: the part of its text that the headline leaves unsaid. */
   readonly rest?: string

@@ -1,24 +1,27 @@
 /**
- * Counts how many of a server's recent responses were delayed. Lost packets show in that count long before they show in
- * slow responses: with a loss of 20 %, a third of the responses are delayed, and one in twenty needs over a second.
+ * Estimates how many of a server's recent responses waited for a lost packet. With a loss of 20 %, a third of them do,
+ * although only one in twenty needs over a second.
+ *
+ * A lost packet delays a response by at least 200 ms, and leaves the others as fast as before. A busy server has delays
+ * of every length, and more short ones than long ones. So the short delays are subtracted from the long ones.
  */
 
-/** The number of responses that are kept. At the normal interval of the probes, they span a minute. */
+/** The number of responses that are kept. The probes need 30 to 60 s to replace them. */
 const windowSize = 60
-/**
- * A response is delayed if it took this much longer than the fastest one. Linux waits at least 200 ms before it
- * retransmits a lost packet.
- */
-const delayMs = 200
+/** Linux waits at least this long before it retransmits a packet. Delays count from the fastest response. */
+const longDelayMs = 200
+const shortDelayMs = 50
 
 export class DelayedResponses {
   #times: readonly number[] = []
 
-  /** The delayed responses, in percent of a full window. It is rounded down to fives, so that it seldom changes. */
+  /** The estimate, in percent of a full window. It is rounded down to fives, so that it seldom changes. */
   get percent(): number {
-    const limitMs = Math.min(...this.#times) + delayMs
-    const delayed = this.#times.filter((ms) => ms >= limitMs).length
-    return 5 * Math.floor((20 * delayed) / windowSize)
+    const fastestMs = Math.min(...this.#times)
+    const countFrom = (delayMs: number): number => this.#times.filter((ms) => ms >= fastestMs + delayMs).length
+    const long = countFrom(longDelayMs)
+    const short = countFrom(shortDelayMs) - long
+    return 5 * Math.floor((20 * Math.max(0, long - short)) / windowSize)
   }
 
   note(responseMs: number): void {

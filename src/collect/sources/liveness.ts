@@ -51,7 +51,7 @@ const firstPollTimeoutMs = 1_000
  */
 const responseTimesIntervalMs = 10_000
 
-/** A smaller share of delayed probes is not reported, because any busy machine has it. */
+/** A smaller share of delayed probes is not reported, because a few garbage collections can cause it. */
 const minDelayedPercent = 10
 
 export class LivenessSource implements Source<Liveness> {

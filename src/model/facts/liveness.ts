@@ -119,7 +119,7 @@ export interface Liveness {
    */
   readonly late?: readonly string[]
   /**
-   * `host:port` -> how many of its last 60 probes were delayed by 200 ms or more, in percent. Lists only shares of 10 % or
+   * `host:port` -> how many of its last 60 probes seem to have waited for a lost packet, in percent. Lists only shares of 10 % or
    * more, and is absent if there are none.
    */
   readonly delayed?: ReadonlyMap<string, number> | undefined

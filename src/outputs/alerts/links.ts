@@ -61,9 +61,9 @@ export function incidentOfAlert(
   lastLinked: string | undefined,
 ): string | undefined {
   if (alertRules[alert.name].isAboutDataLoss === true) return lastLinked ?? incidents.idOf(alert)
-  // A crash loop links to an incident although it has advice of its own. Its failures form an incident, which is closed
-  // between them, so it links to the newest incident, open or not.
-  if (alert.name === 'KafkaBrokerCrashLooping')
+  // These two link to an incident although they have advice of their own. Their episodes form an incident, which is
+  // closed between the episodes, so they link to the newest incident, open or not.
+  if (alert.name === 'KafkaBrokerCrashLooping' || alert.name === 'KafkaAcksAllWritesUnstable')
     return lastLinked ?? incidents.idOf(alert) ?? (alert.holds === true ? newestIncidentId(incidents) : undefined)
   if (!isFixedByNextSteps(alert.name)) return undefined
   const id = lastLinked ?? incidents.idOf(alert)

@@ -1,5 +1,5 @@
 /** Distinguishes a server's episodes from a fault of the exporter's own network or CPU, which affects all servers alike. */
-import { lifecycleKey, type ServerLifecycle } from '../server-lifecycle/lifecycle.ts'
+import { lifecycleKey, type ServerLifecycle, type ServerLifecycles } from '../server-lifecycle/lifecycle.ts'
 import { pauseRule, type EpisodeRecords, type ServerEpisode } from './server-episodes.ts'
 
 type ServerKey = Pick<ServerLifecycle, 'kind' | 'id'>
@@ -30,17 +30,14 @@ export function isOwnTrouble(
 }
 
 /**
- * Whether a server that responds now has recently had an episode that only the exporter saw. Without one, nothing suggests
- * that the exporter's own packet loss is why other servers do not respond.
+ * Whether the exporter may be losing packets: some server has recently had an episode that only the exporter saw. The
+ * current episode of an unresponsive server does not count, because it is the one to be explained.
  */
-export function mayLosePackets(
-  lifecycles: ReadonlyMap<string, ServerLifecycle>,
-  records: EpisodeRecords,
-  now: number,
-): boolean {
-  return [...records].some(
-    ([key, { episodes }]) => lifecycles.get(key)?.outage === undefined && unconfirmedMs(episodes, now) > 0,
-  )
+export function mayLosePackets(lifecycles: ServerLifecycles, records: EpisodeRecords, now: number): boolean {
+  return [...records].some(([key, { episodes }]) => {
+    const ended = lifecycles.get(key)?.outage === undefined ? episodes : episodes.slice(0, -1)
+    return unconfirmedMs(ended, now) > 0
+  })
 }
 
 /** The length of the recent episodes that only the exporter saw. Exits are left out, because lost packets close no port. */

@@ -40,8 +40,8 @@ export const quietMs = 120_000
  */
 export const repeatWithinMs = 600_000
 /**
- * For a threshold of N episodes, the least time that remains without the N - 1 longest episodes. So two long failures
- * and one slow response of a second are no recurring fault.
+ * Keeps two long failures and one slow response of a second from counting as three episodes. For a threshold of N
+ * episodes, leave out the N - 1 longest ones: the others must still add up to this time.
  */
 const minRestMs = 2_500
 

@@ -9,7 +9,7 @@ export const symptoms = ['slow', 'stalled', 'unresponsive', 'exited'] as const
 
 export interface ServerEpisode extends Episode {
   readonly symptom: (typeof symptoms)[number]
-  /** Kafka has shown the episode too, as by a high watermark that stood still. Otherwise only the exporter saw it. */
+  /** Kafka has shown the episode too, as by a high watermark that did not advance. Otherwise only the exporter saw it. */
   readonly isConfirmed: boolean
   /** For an exit: nothing shows a crash. */
   readonly mayBeCleanStop?: boolean | undefined

@@ -5,7 +5,14 @@
 import { listHas, listLength, type IntLists } from '../../../model/helpers/int-lists.ts'
 import type { BadLink } from '../brokers/common-cause.ts'
 import type { PartitionVerdicts } from './partitions.ts'
-import { quietMs, recurrenceOf, repeatWithinMs, withoutOld, type Episode, type RecurrenceRule } from '../episodes/recurrence.ts'
+import {
+  quietMs,
+  recurrenceOf,
+  repeatWithinMs,
+  withoutOld,
+  type Episode,
+  type RecurrenceRule,
+} from '../episodes/recurrence.ts'
 
 /**
  * When a link (one follower that fetches from one leader) flaps. Two drops can be two unrelated pauses. The window is
@@ -17,6 +24,8 @@ const flapRule: RecurrenceRule = { windowMs: repeatWithinMs, thresholds: [{ coun
  * polls.
  */
 const sameDropMs = 5_000
+/** The longest time for which a link that stays in sync still counts as flapping. Rarer drops never reach `flapRule`. */
+const maxQuietMs = 300_000
 
 interface LinkFlaps {
   readonly follower: number
@@ -87,11 +96,11 @@ export function flappingLinks(flaps: IsrFlaps, now: number): readonly BadLink[] 
 
 /**
  * How long a link must stay in sync until it no longer flaps. If it has dropped out only every few minutes, the usual
- * time proves nothing, so the link has to stay in sync for longer than between its drops.
+ * time proves nothing, so the link has to stay in sync for longer than between its last drops.
  */
 function endsAfterMsOf(drops: readonly Episode[]): number {
   const gaps = drops.slice(1).map(({ from }, i) => from - (drops[i]?.until ?? from))
-  return gaps.length === 0 ? quietMs : Math.max(quietMs, 1.5 * Math.min(...gaps))
+  return Math.min(maxQuietMs, Math.max(quietMs, ...gaps.slice(-2).map((gap) => 1.5 * gap)))
 }
 
 /** In how many partitions of one leader a follower has left or joined the ISR. */

@@ -12,8 +12,8 @@ export type Firing = Pick<Alert, 'name' | 'labels' | 'isInherited'>
 
 /**
  * The distinct critical alerts among these, in a fixed order. An alert about data loss is left out, because it reports an
- * event, from which nothing recovers. So is a consumer group's, whose severity the user has chosen, and one that
- * `isRepairedByRestarts`.
+ * event, from which nothing recovers. So is a consumer group's, whose severity the user has chosen, and one whose
+ * repair continues with restarts.
  */
 export function pagesAmong(firing: readonly Firing[]): readonly Firing[] {
   const pages = firing.filter(({ name }) => {

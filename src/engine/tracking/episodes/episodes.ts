@@ -75,7 +75,9 @@ function judged(
     episodes,
     peers.flatMap((peer) => records.get(lifecycleKey(peer))?.episodes ?? []),
   )
-  const isLossy = hasLossyLink(lifecycle, record.instability?.isLossy === true, situation)
+  // Delayed probes outlast their cause by up to a minute. So they begin a warning only during an episode.
+  const mayBeLossy = record.instability !== undefined || episodes.at(-1)?.until === at.mono
+  const isLossy = mayBeLossy && hasLossyLink(lifecycle, record, situation)
   const ifAllCount = instabilityOf(unplanned, record.instability, at.mono, isLossy)
   // Exits count in any case, because lost packets and a starved CPU close no port.
   const certain = unplanned.filter(({ isConfirmed, symptom }) => isConfirmed || symptom === 'exited')

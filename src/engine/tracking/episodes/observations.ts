@@ -80,21 +80,24 @@ function firstUnansweredAt({ kind, id }: ServerLifecycle, outage: ServerOutage, 
   return outage.since - (outage.hasExited === true ? 0 : sources.zookeeper.pace.deadlineMs)
 }
 
-/**
- * The episode of a broker that responds, and keeps replication or writes from advancing. There is none while the quorum
- * is lost, or just after any broker was unresponsive, because a healthy broker then shows the same symptoms.
- */
+/** The episode of a broker that responds, and keeps replication or writes from advancing. */
 function whileStalled(lifecycle: ServerLifecycle, situation: Situation): ServerEpisode | undefined {
-  const { at, judgement, history } = situation
+  const { at, judgement } = situation
   const degraded = judgement.brokers.get(Number(lifecycle.id))?.degraded
-  if (degraded === undefined || stillWorks(degraded.reason) || !judgement.failsOver) return undefined
-  const mayBeEffect = [...history.lives.values()].some(
-    ({ kind, outage, unresponsiveUntil = -Infinity }) =>
-      kind === 'broker' && outage === undefined && at.mono - unresponsiveUntil < settlingMs,
-  )
-  if (mayBeEffect) return undefined
+  if (degraded === undefined || stillWorks(degraded.reason) || mayStallHealthyBrokers(situation)) return undefined
   const from = at.mono - Math.max(0, at.wall - degraded.since)
   return { from, until: at.mono, symptom: 'stalled', isConfirmed: haveWritesWaited(lifecycle, situation) }
+}
+
+/** Healthy brokers are stalled too while the quorum is lost, and just after any broker was unresponsive. */
+function mayStallHealthyBrokers({ at, judgement, history }: Situation): boolean {
+  return (
+    !judgement.failsOver ||
+    [...history.lives.values()].some(
+      ({ kind, outage, unresponsiveUntil = -Infinity }) =>
+        kind === 'broker' && outage === undefined && at.mono - unresponsiveUntil < settlingMs,
+    )
+  )
 }
 
 /** A pause that is shorter than two deadlines shows only afterwards, as one slow response. */
@@ -110,24 +113,30 @@ function whileSlow(
   return { from, until, symptom: 'slow', isConfirmed: haveWritesWaited(lifecycle, situation) }
 }
 
-/** A healthy follower can delay a commit by 1.5 s, and on a busy cluster some partition always has a shorter standstill. */
+/** A healthy follower can delay a commit by 1.5 s, and on a busy cluster some partition always waits for a shorter time. */
 const minWaitMs = 2_000
 
-/** A short wait of writes does not show which replica it was for, unless one replica's link loses packets. */
+/**
+ * The episode of a broker whose link loses packets, while writes to its partitions wait. A short wait does not show which
+ * replica is late, so it counts against this broker only if every other broker is healthy.
+ */
 function whileAwaitedOnLossyLink(
   lifecycle: ServerLifecycle,
-  { instability }: EpisodeRecord,
+  record: EpisodeRecord,
   situation: Situation,
 ): ServerEpisode | undefined {
-  if (!hasLossyLink(lifecycle, instability?.isLossy === true, situation)) return undefined
+  if (!hasLossyLink(lifecycle, record, situation) || mayStallHealthyBrokers(situation)) return undefined
+  const areOthersHealthy = [...situation.judgement.brokers].every(
+    ([id, { state, degraded, slowness }]) =>
+      id === Number(lifecycle.id) || (state === 'up' && (degraded ?? slowness) === undefined),
+  )
+  if (!areOthersHealthy || !haveWritesWaited(lifecycle, situation)) return undefined
   const until = situation.at.mono
-  return haveWritesWaited(lifecycle, situation)
-    ? { from: until - minWaitMs, until, symptom: 'stalled', isConfirmed: true }
-    : undefined
+  return { from: until - minWaitMs, until, symptom: 'stalled', isConfirmed: true }
 }
 
 /**
- * Whether the leader of a partition with this broker in its ISR reports that the high watermark stands still. Lost
+ * Whether the leader of a partition with this broker in its ISR reports that the high watermark does not advance. Lost
  * packets of ours cannot fake that.
  */
 function haveWritesWaited({ kind, id }: ServerLifecycle, { history, judgement }: Situation): boolean {

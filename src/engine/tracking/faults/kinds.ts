@@ -6,7 +6,7 @@
  * compiler asks for its steps and its sentence. `npm run docs` then generates its Prometheus rule.
  */
 import type { FactName } from '../../../model/sources.ts'
-import { quietMs, repeatWithinMs } from '../../subjects/episodes/recurrence.ts'
+import { repeatWithinMs } from '../../subjects/episodes/recurrence.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { isUnstable } from '../../questions/quorum/instability.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
@@ -731,10 +731,8 @@ export const faultKinds = {
     forStop: { refuses: 'recurring_stalls' },
     alert: warning('KafkaAcksAllWritesUnstable', 'Writes with acks=all stall again and again.', {
       ...endsSoon,
-      // The fault outlasts its last stall by `quietMs`, so the alert needs a further stall. If one broker is the cause, it
-      // is found unstable within this time, and alerts instead.
-      forMs: quietMs + 10_000,
-      inhibitedBy: ['KafkaAcksAllWritesStalled'],
+      // If one broker is the cause, it is found unstable within this time, and alerts instead.
+      forMs: 90_000,
       isOver: 'reading',
       ifUnknown: whileStallsAreRead,
     }),

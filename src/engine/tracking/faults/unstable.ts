@@ -19,7 +19,7 @@ export interface UnstableServer extends Pick<ServerLifecycle, 'kind' | 'id'>, In
 type Unstable = Detection<UnstableServer | undefined>
 
 /**
- * The detection of a fault that is not recurring. `holds: false` resolves its alert, so it needs evidence: the subject's
+ * The detection if no recurrence is found. `holds: false` resolves its alert, so it needs evidence: the subject's
  * state is known, and this process has run for long enough to have seen the next episode. Otherwise `holds` is undefined.
  */
 function absence({ at, judgement }: Situation, isKnown: boolean): Detection {
@@ -102,7 +102,11 @@ export function recurringStallsOf({ conditions, history, at }: Situation): Recur
     const earlier = began <= (waits.at(-1)?.until ?? -Infinity) ? waits.pop() : undefined
     waits.push({ from: earlier?.from ?? began, until })
   }
-  return recurrenceOf(waits, stallRule, at.mono)
+  // No verdict on stalls is stored, so the one before each stall is derived from the stalls before it.
+  const judge = (count: number, now: number, wasRecurring: boolean) =>
+    recurrenceOf(waits.slice(0, count), stallRule, now, wasRecurring)
+  const wasRecurring = waits.reduce((was, { from }, i) => judge(i, from, was) !== undefined, false)
+  return judge(waits.length, at.mono, wasRecurring)
 }
 
 /**

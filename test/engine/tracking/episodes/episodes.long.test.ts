@@ -288,12 +288,22 @@ describe('delayed probes', () => {
 
   it('keep the warning while their share varies, and end it after the repair', () => {
     const cluster = slowTwice(delayed({ 2: 35 }))
-    expect(delayed({ 2: 15 }, cluster).pass(60).kinds).toEqual(['broker_unstable'])
+    expect(delayed({ 1: 10, 2: 15 }, cluster).pass(60).kinds).toEqual(['broker_unstable'])
     expect(delayed({}, cluster).pass(2).level).toBe('ok')
     expect(cluster.pass(60).changes.map(([, change]) => change)).toEqual([
       'KafkaBrokerUnstable fires',
       'KafkaBrokerUnstable resolves',
     ])
+  })
+
+  it('no longer count once the broker has stopped responding for good', () => {
+    const cluster = slowTwice(delayed({ 2: 35 })).hang(2, 3)
+    expect(cluster.pass(320).kinds).not.toContain('broker_unstable')
+  })
+
+  it('are not compared with brokers that are down', () => {
+    const cluster = slowTwice(delayed({ 2: 50, 3: 50 }, watched().stop(1).pass(30)))
+    expect(cluster.kinds).not.toContain('broker_unstable')
   })
 
   it("make short stalls of writes that broker's episodes", () => {
@@ -308,9 +318,10 @@ describe('delayed probes', () => {
   it.each<readonly [string, () => Alerting]>([
     ['without a slow response', () => delayed({ 2: 50 }).pass(200)],
     ['with one slow response', () => delayed({ 2: 50 }).respondSlowly([2], 1_500).pass(30)],
-    ['if they are under a quarter', () => slowTwice(delayed({ 2: 20 }))],
+    ['if they are under a fifth', () => slowTwice(delayed({ 2: 15 }))],
+    ['that are left when the slow responses are over', () => delayed({ 2: 50 }, slowTwice(watched())).pass(30)],
     ["of all brokers, as with the exporter's own packet loss", () => slowTwice(delayed({ 1: 10, 2: 50, 3: 45 }))],
-    ['of two brokers in three', () => slowTwice(delayed({ 2: 50, 3: 10 }))],
+    ['of two brokers in three', () => slowTwice(delayed({ 2: 50, 3: 30 }))],
   ])('are no warning %s', (_, play) => {
     const cluster = play()
     expect([cluster.changes, cluster.kinds]).toEqual([[], []])
@@ -450,12 +461,22 @@ describe('writes that keep stalling, with no server to blame', () => {
     expect([cluster.pass(100).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
   })
 
-  it('raise one alert if they go on, which resolves within 3 minutes of the last', () => {
+  it('raise one alert, which resolves within 3 minutes of the last', () => {
     const changes = (cluster: Alerting) => cluster.changes.map(([, change]) => change)
-    expect(changes(stalls([5, 5, 5]).pass(200))).toEqual([])
+    expect(changes(stalls([5, 5]).pass(200))).toEqual([])
     const cluster = stalls([5, 5, 5, 5, 5, 5, 5, 5], 45)
     expect(changes(cluster)).toEqual(['KafkaAcksAllWritesUnstable fires'])
     expect(changes(cluster.pass(130)).slice(1)).toEqual(['KafkaAcksAllWritesUnstable resolves'])
+  })
+
+  it('stay a warning while they become rarer', () => {
+    const cluster = stalls([5, 5, 5], 45)
+    const levels = [1, 2, 3].map(() => {
+      cluster.pass(60).isStalled = true
+      cluster.pass(5).isStalled = false
+      return cluster.pass(45).level
+    })
+    expect(levels).toEqual(['warning', 'warning', 'warning'])
   })
 
   it('leave the answer to the premises during a stall', () => {
