@@ -1,14 +1,10 @@
 /** `npm run bench -- availability`: the cost of the page, the route and the command for last month's availability. */
-import { execFile } from 'node:child_process'
-import { get, type RequestListener } from 'node:http'
-import { parseArgs, promisify } from 'node:util'
-import { createWebServer } from '../src/outputs/web/http/server.ts'
-import { routes } from '../src/outputs/web/routes.ts'
-import { cpuMsSince } from '../testbed/helpers/cpu.ts'
+import { parseArgs } from 'node:util'
 import { AvailabilityWatch } from '../testbed/scenes/availability-watch.ts'
 import { depsOf } from '../testbed/scenes/page-scenes.ts'
 import { SimulatedCluster } from '../testbed/scenes/simulated-cluster.ts'
 import { formatTable, median } from './figures.ts'
+import { startTimedServer } from './timed-server.ts'
 
 const help = `The server's CPU time and the bytes on the wire for last month's availability, at 600, 6,000 and 60,000 partitions
 in topics of 6. The history is the worst case: on each of 66 days, every topic had downtime of its own length. Also the
@@ -57,16 +53,7 @@ async function bench(partitions: number, requests: number): Promise<void> {
   const deps = depsOf(cluster.store)
   cluster.run(4)
   const watch = worstHistory(names)
-  const onError = (what: string, error: unknown): void => console.error(what, error)
-  const respond = routes({ ...deps, ...watch.deps, onError })
-  let serverMs = Promise.resolve(Number.NaN)
-  const handler: RequestListener = (request, response) => {
-    const start = process.cpuUsage()
-    serverMs = new Promise((resolve) => response.once('finish', () => resolve(cpuMsSince(start))))
-    respond(request, response)
-  }
-  const server = createWebServer({ listen: { host: '127.0.0.1', port: 0 }, handler, onError })
-  const url = `http://127.0.0.1:${(await server.start()).port}`
+  const server = await startTimedServer({ ...deps, ...watch.deps })
   const rows: string[][] = []
   const report = (name: string, ms: number, bytes: number | undefined, isMet: boolean): void => {
     const size = bytes === undefined ? '' : `${(bytes / 1_000).toFixed(1)} kB`
@@ -79,35 +66,20 @@ async function bench(partitions: number, requests: number): Promise<void> {
     for (let round = 0; round < requests; round++) {
       // A new state for each request, as in production.
       cluster.probe()
-      bytes = await bytesOnTheWire(url + path)
-      times.push(await serverMs)
+      const response = await server.request(path)
+      bytes = response.bytes
+      times.push(response.ms)
     }
     report(path, median(times), bytes, median(times) <= budget.ms && bytes <= budget.bytes)
   }
   const commandTimes: number[] = []
-  for (let round = 0; round < 5; round++) commandTimes.push(await commandMs(url))
+  for (let round = 0; round < 5; round++) {
+    const { ms, hasFailed } = await server.command('availability', '--period=last-month')
+    if (hasFailed) throw new Error('the command has failed')
+    commandTimes.push(ms)
+  }
   report('the command', median(commandTimes), undefined, median(commandTimes) <= budget.commandMs)
-  await server.stop(0)
+  await server.stop()
   console.log(`\n${partitions} partitions; ${(watch.saved.length / 1e6).toFixed(2)} MB in the state file`)
   console.log(formatTable(rows).join('\n'))
-}
-
-/** Uses `node:http`, because `fetch` would decompress the body. */
-function bytesOnTheWire(url: string): Promise<number> {
-  return new Promise((resolve, reject) => {
-    get(url, { headers: { 'Accept-Encoding': 'gzip' }, signal: AbortSignal.timeout(60_000) }, (response) => {
-      if (response.statusCode !== 200) reject(new Error(`${url} responded with ${response.statusCode}`))
-      let bytes = 0
-      response.on('data', (chunk: Buffer) => (bytes += chunk.length)).on('end', () => resolve(bytes))
-    }).on('error', reject)
-  })
-}
-
-/** User and system time. Without NODE_EXTRA_CA_CERTS, with which Node 20 parses all CA certificates at its start. */
-async function commandMs(url: string): Promise<number> {
-  const command = [process.execPath, 'dist/main.js', 'availability', '--period=last-month', url]
-  const script = 'unset NODE_EXTRA_CA_CERTS; TIMEFORMAT="%3U %3S"; time "$@"'
-  const { stderr } = await promisify(execFile)('bash', ['-c', script, 'bash', ...command], { timeout: 60_000 })
-  const [user = Number.NaN, system = Number.NaN] = stderr.trim().split(' ').map(Number)
-  return (user + system) * 1_000
 }

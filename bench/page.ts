@@ -1,13 +1,10 @@
 /** `npm run bench -- page`: the time and size of each page for 100 brokers and 100,000 partitions. */
-import type { RequestListener } from 'node:http'
 import { parseArgs } from 'node:util'
 import type { Groups } from '../src/model/facts/groups.ts'
-import { routes } from '../src/outputs/web/routes.ts'
-import { createWebServer } from '../src/outputs/web/http/server.ts'
 import { groupsOf } from '../testbed/scenes/consumer-groups.ts'
-import { cpuMsSince } from '../testbed/helpers/cpu.ts'
 import { brokersOfAThird, hugeCluster } from '../testbed/scenes/page-scenes.ts'
 import { median } from './figures.ts'
+import { startTimedServer } from './timed-server.ts'
 
 const help = `The server's CPU time and the size of each page for a simulated cluster of 100 brokers and 100,000
 partitions: when it is calm, with one broker down, and with a third of the partitions offline.
@@ -38,17 +35,7 @@ else await bench(Number(values.topics), Number(values.groups), Number(values.req
 async function bench(topics: number, groups: number, requests: number): Promise<void> {
   const { cluster, deps } = hugeCluster(topics)
   cluster.reportGroups(manyGroups(groups, cluster.store.now.mono))
-  const onError = (what: string, error: unknown): void => console.error(what, error)
-  const respond = routes({ ...deps, onError })
-  let serverMs = Promise.resolve(Number.NaN)
-  // CPU time, because it does not depend on the machine's load. It includes the garbage collector, but not the client.
-  const handler: RequestListener = (request, response) => {
-    const start = process.cpuUsage()
-    serverMs = new Promise((resolve) => response.once('finish', () => resolve(cpuMsSince(start))))
-    respond(request, response)
-  }
-  const server = createWebServer({ listen: { host: '127.0.0.1', port: 0 }, handler, onError })
-  const { port } = await server.start()
+  const server = await startTimedServer(deps)
   for (const brokersDown of [0, 1, brokersOfAThird]) {
     cluster.kill(...cluster.ids.slice(0, brokersDown)).run(14)
     const incidents = deps.incidents().map(({ id }) => `/incidents/${id}`)
@@ -59,16 +46,15 @@ async function bench(topics: number, groups: number, requests: number): Promise<
       for (const page of pages) {
         // A new state for each request, as in production, so that no page profits from the one before it.
         cluster.probe()
-        const response = await fetch(`http://127.0.0.1:${port}${page.path}`)
-        page.bytes = Math.max(page.bytes, (await response.arrayBuffer()).byteLength)
-        page.times.push(await serverMs)
-        if (!response.ok) throw new Error(`${page.path} responded with ${response.status}`)
+        const { ms, bytes } = await server.request(page.path, { encoding: 'identity' })
+        page.bytes = Math.max(page.bytes, bytes)
+        page.times.push(ms)
       }
     }
     console.log(`\n${brokersDown} of 100 brokers down: ${deps.status().summary}`)
     pages.forEach(report)
   }
-  await server.stop(0)
+  await server.stop()
 }
 
 /** Spread over all brokers. One group in a hundred is behind. */
