@@ -236,6 +236,29 @@ tests:
         eval_time: 6m
         exp_samples: [{ labels: '{job="clone"}', value: 1 }]
 
+  - name: 'KafkaHaNoExporter: silent for a job that is renamed and moved, unless its old target is down'
+    interval: 1m
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="old",instance="a"}', values: '1x20 stale' }
+      - { series: 'kafka_ha_cluster_info{job="old",instance="a",cluster_id="x"}', values: '1x20 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="new",instance="b"}', values: '_x15 1x400' }
+      - { series: 'kafka_ha_cluster_info{job="new",instance="b",cluster_id="x"}', values: '_x15 1x400' }
+      - { series: 'up{job="dead",instance="c"}', values: '1x20 0x400' }
+      - { series: 'kafka_ha_cluster_reachable{job="dead",instance="c"}', values: '1x20 stale' }
+      - { series: 'kafka_ha_cluster_info{job="dead",instance="c",cluster_id="x"}', values: '1x20 stale' }
+      # The new job's own exporter disappears.
+      - { series: 'kafka_ha_cluster_reachable{job="first",instance="d"}', values: '1x10 stale' }
+      - { series: 'kafka_ha_cluster_info{job="first",instance="d",cluster_id="y"}', values: '1x10 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="second",instance="e"}', values: '_x11 1x20 stale' }
+      - { series: 'kafka_ha_cluster_info{job="second",instance="e",cluster_id="y"}', values: '_x11 1x20 stale' }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 28m
+        exp_samples: [{ labels: '{job="dead"}', value: 1 }]
+      - expr: count by (job) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing",job=~"old|second"})
+        eval_time: 40m
+        exp_samples: [{ labels: '{job="second"}', value: 1 }]
+
   - name: 'KafkaHaNoExporter: fires once if no exporter of a job has ever responded'
     interval: 15s
     input_series:

@@ -7,6 +7,8 @@ const seen = (range: string): string => `present_over_time(kafka_ha_cluster_reac
 const identified = (range: string): string => `present_over_time(kafka_ha_cluster_info{cluster_id!=""}[${range}])`
 /** The time of a series' last sample within 6 hours. */
 const lastSeen = (metric: string): string => `max_over_time(timestamp(${metric})[6h:30s])`
+/** When each cluster's id was first reported with these labels, or else 12 hours ago. */
+const firstSeen = `min by (${cluster}, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s]))`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
@@ -39,8 +41,10 @@ export const targetRules: readonly Alerting[] = [
       Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
       The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
       the same cluster id, or before it had ever read a cluster id. The fourth leaves out a renamed job: the same address reports the
-      same cluster id with other labels. The next two leave out a cluster that is scraped, and one that
-      was removed from a fleet: the process that listed it last has been scraped since.
+      same cluster id with other labels. The fifth does so for a new address: no target of the old job is down, and
+      the id has since appeared with other labels. A clone with the same id, which has been there all along, does not count.
+      The next two leave out a cluster that is scraped, and one that was removed from a fleet: the process that listed it
+      last has been scraped since.
       The first "or" adds a fleet's cluster for which Prometheus has no target.
       The second adds a job with kafka-ha in its name whose targets have all been down for 6 hours, or from the start.`,
     expr: `
@@ -57,6 +61,11 @@ export const targetRules: readonly Alerting[] = [
           and on (${exporter}) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
         unless on (${cluster}, instance) (${identified('6h')} and on (instance, cluster_id) ${identified('2m')})
+      )
+      unless on (${cluster}) (
+        ${firstSeen} + 120
+        < on (cluster_id) group_left () max by (cluster_id) (${firstSeen} and on (${cluster}) ${seen('2m')})
+        unless on (${exporter}) up == 0
       )
       unless on (${cluster}) ${seen('2m')}
       unless on (${target}) (
