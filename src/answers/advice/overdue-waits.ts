@@ -53,14 +53,18 @@ export function overdueWait(
   return [wait, { action: 'check_broker', kind, targets, needed: targets.length, reason: 'wait_overdue' }]
 }
 
-/** `mono` ms of the last progress: the quorum's return, or a change in the state of an awaited server. */
-function waitingSince(situation: Situation, { kind, targets }: Step): number {
+/**
+ * `mono` ms of the last progress: the quorum's return, or a change in the state of an awaited server. A countdown also
+ * begins again at the exporter's start, because the server may have run while no exporter watched.
+ */
+function waitingSince(situation: Situation, { kind, targets, notBefore }: Step): number {
+  const countedFrom = notBefore === undefined ? -Infinity : situation.history.startedAt
   const began = faultsOf(situation, outages).flatMap(({ holds, since }) => (holds === true ? (since ?? []) : []))
   const lifecycles = kind === 'topic' ? [] : targets.flatMap(({ id }) => lifecycleOf(situation, kind, id) ?? [])
   const changes = lifecycles.flatMap((lifecycle) =>
     [lifecycle.startingSince, lifecycle.outage?.since, lifecycle.unresponsiveUntil].flatMap((at) => at ?? []),
   )
-  return Math.max(Math.min(...began), quorumBackAt(situation) ?? -Infinity, ...changes)
+  return Math.max(Math.min(...began), quorumBackAt(situation) ?? -Infinity, countedFrom, ...changes)
 }
 
 export const overdueWaitWords: Words = (step, situation) => ({

@@ -33,9 +33,9 @@ async function restartedAfter(probes: Liveness, seconds: number, awayMs = 5_000)
 }
 
 function waitIn(store: TestStore): number | undefined {
-  const start = statusIn(store).nextSteps.find(({ action }) => action === 'start')
-  expect(start).toBeDefined()
-  return start?.notBeforeSeconds
+  const [first] = statusIn(store).nextSteps
+  expect(first?.action).toBe('start')
+  return first?.notBeforeSeconds
 }
 
 // The session ends at most 25 s after the last response: the timeout of 18 s, and ZooKeeper's delay.
@@ -55,4 +55,11 @@ it.each([11_000, 600_000])('waits after an absence of %i ms, in which a server m
 it('waits if a watched ZooKeeper hides its sessions, because an election may have renewed them', async () => {
   const store = await restartedAfter(killed, 36)
   expect(waitIn(store.receives('zookeeper', ensemble(follows(6), follows(6), leads(undefined, 6))))).toBe(25)
+})
+
+it('calls the wait unusually long once the new process has watched elections renew it for minutes', async () => {
+  const store = await restartedAfter(killed, 36, 600_000)
+  for (let epoch = 6; epoch < 20; epoch++)
+    watch(store, killed, 10).receives('zookeeper', ensemble(follows(epoch), follows(epoch), leads(undefined, epoch)))
+  expect(statusIn(store).nextSteps[0]?.reason).toBe('wait_overdue')
 })
