@@ -135,7 +135,9 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
  *    controller) runs beside a broker elsewhere. The bootstrap servers may be outdated, or use another name for `host`.
  * 3. They do not if the bootstrap servers show the host of every broker. An entry that is named unlike the brokers' hosts
  *    shows nothing, because it may be an alias or the IP address of `host`.
- * 4. They may if `host` has one of the two marks. So a cluster with a host or pod for each server is not affected.
+ * 4. They may if its kind of server runs beside a broker elsewhere.
+ * 5. They may if `host` is named like a broker's host. If all servers of its kind are named so, as with brokers on node1
+ *    to node3 and ZooKeeper on node4 to node6, then `host` must also have the number that such a broker would have.
  */
 export function brokersPossiblyOn(situation: Watched, host: string): readonly number[] {
   const servers = serverNames(situation)
@@ -163,14 +165,27 @@ export function brokersPossiblyOn(situation: Watched, host: string): readonly nu
 
   const listsPlaced = placed.every((broker) => bootstrap.some((server) => shareHost(broker, server)))
   if (listsPlaced && unmatched.filter(isNamedLikeBroker).length === unplaced.length) return []
-  return hasSharingKind || isNamedAlike ? unplaced : []
+  if (hasSharingKind) return unplaced
+  if (!isNamedAlike) return []
+  const peers = servers.filter(({ kind }) => onHost.some((server) => server.kind === kind))
+  const isNumberedFor = (id: number): boolean => onHost.some((server) => fitsNumbering(placed, id, server))
+  return peers.every(isNamedLikeBroker) ? unplaced.filter(isNumberedFor) : unplaced
+}
+
+/** Whether a broker with this id could be on `server`'s host, by the hosts' numbers. True unless they follow the ids. */
+function fitsNumbering(placed: readonly NamedServer[], id: number, server: Hosted): boolean {
+  const offsets = new Set(placed.map((broker) => Number(partsOf(broker)?.[2]) - Number(broker.id)))
+  return offsets.size !== 1 || offsets.has(Number(partsOf(server)?.[2]) - id)
 }
 
 const shareHost = (a: Hosted, b: Hosted): boolean => isAt(a, b.host) || isAt(b, a.host)
 
+/** Matches the stem and the final number of a host name. */
+const partsOf = ({ host }: Hosted): RegExpExecArray | null => /^([a-z][a-z_-]*)(\d+)(?:\.|$)/i.exec(host)
+
 /** Whether two host names differ only in their final number, as `kafka1` and `kafka3.example.com` do. */
 function areNamedAlike(a: Hosted, b: Hosted): boolean {
-  const stemOf = ({ host }: Hosted): string | undefined => /^([a-z][a-z_-]*)\d+(?:\.|$)/i.exec(host)?.[1]
+  const stemOf = (server: Hosted): string | undefined => partsOf(server)?.[1]
   return stemOf(a) !== undefined && stemOf(a) === stemOf(b)
 }
 
