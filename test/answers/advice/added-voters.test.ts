@@ -111,6 +111,11 @@ describe('a broker that renames its partitions to *-stray', () => {
 
   it.each([
     ['if only a topic was deleted while it was down', log.replace(/^.*Truncating to offset.*\n/m, ''), 0],
+    [
+      'if it has only dropped uncommitted metadata',
+      log.replace('Truncating to offset 0', 'Truncating to offset 8213'),
+      0,
+    ],
     ['an hour later', log, 3_600_000],
   ])('needs no step %s', (_, text, agoMs) => {
     const store = follow(kraft(), text, '09:43:40', agoMs)

@@ -21,7 +21,7 @@ interface Renaming {
 
 /**
  * A stray partition alone is routine: its topic was deleted, or it was reassigned, while the broker was down. So it
- * counts only if the broker had just truncated its metadata log, or if the quorum has lost its metadata.
+ * counts only if the broker had just truncated its whole metadata log, or if the quorum has lost its metadata.
  */
 export function brokersWithStrayLogs(situation: Situation): readonly number[] {
   const { logs } = situation.history
@@ -32,8 +32,9 @@ export function brokersWithStrayLogs(situation: Situation): readonly number[] {
   return [...new Set(ids)].sort((a, b) => a - b)
 }
 
+/** A truncation to a later offset is routine: a former leader of the quorum drops its uncommitted records. */
 const truncatesMetadata = ({ event, fields }: LogEvent): boolean =>
-  event === 'kafka_truncating' && fields.partition === '__cluster_metadata-0'
+  event === 'kafka_truncating' && fields.partition === '__cluster_metadata-0' && fields.count === 0
 
 const renamingsIn = memoize(({ newest }: Logs): readonly Renaming[] =>
   newest.flatMap(({ event, at, file, host }, index) => {
