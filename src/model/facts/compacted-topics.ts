@@ -14,6 +14,11 @@ export function mustBeCompacted(topic: string, runsKafka: boolean): boolean {
   return ofTools.test(topic) || (runsKafka && ofKafka.has(topic))
 }
 
+/** Whether cleanup.policy has `compact`. Undefined if the policy was not read. */
+export function compactionOf(config: TopicConfig | undefined): boolean | undefined {
+  return config === undefined || config.isPolicyUnknown === true ? undefined : config.isCompacted === true
+}
+
 /** Whether cleanup.policy is known to lack `compact`, or lets retention delete records although it has `compact`. */
 export function isUncompactedOrExpiring(config: TopicConfig | undefined): boolean {
   if (config === undefined || config.isPolicyUnknown === true || config.isCompactOnly === true) return false

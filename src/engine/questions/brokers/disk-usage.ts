@@ -1,4 +1,5 @@
 /** Decides what takes the space in a log directory, and what would free it for each of its largest topics. */
+import { compactionOf } from '../../../model/facts/compacted-topics.ts'
 import type { TopicOnDisk } from '../../../model/facts/disks.ts'
 import type { View } from '../../../model/view.ts'
 import { logBytesOnVolume } from '../../subjects/brokers/disks.ts'
@@ -83,7 +84,7 @@ export const isInternalTopic = (topic: string): boolean => internalName.test(top
 
 export function mayBeCompacted({ view: { configs } }: Situation, topic: string): boolean {
   const config = configs?.value.topics.get(topic)
-  return config === undefined || config.isCompacted === true || configs?.value.deniedTopics.has(topic) === true
+  return compactionOf(config) !== false || configs?.value.deniedTopics.has(topic) === true
 }
 
 function storageOf(

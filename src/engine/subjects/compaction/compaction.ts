@@ -9,6 +9,7 @@
  * | the broker no longer has the replica          | yes                   | yes                       |
  * | the topic's cleanup.policy has lost `compact` | yes                   | yes                       |
  */
+import { compactionOf } from '../../../model/facts/compacted-topics.ts'
 import type { ReplicaSizes } from '../../../model/facts/disks.ts'
 import type { Logs } from '../../../model/facts/logs.ts'
 import { offsetsTopic } from '../../../model/facts/groups.ts'
@@ -133,10 +134,7 @@ function afterSizes(before: CompactionHistory, { disks, configs, service }: Fact
 function withoutRemoved(before: CompactionHistory, topology: Topology, facts: Facts): CompactionHistory {
   const hasReplica = (partition: TopicPartition, broker: number, wasSeen: boolean): boolean =>
     brokersOf(topology.partitions, partition).includes(broker) || mayBeHidden(topology, partition.topic, wasSeen)
-  const isCompacted = (topic: string): boolean | undefined => {
-    const config = facts.configs?.value.topics.get(topic)
-    return config === undefined ? undefined : config.isCompacted === true
-  }
+  const isCompacted = (topic: string): boolean | undefined => compactionOf(facts.configs?.value.topics.get(topic))
   const failures = before.failures.flatMap((failure) => {
     const { partition, wasCompacted = false } = failure
     if (partition === undefined) return narrowed(failure, (id) => facts.knownBrokers.has(id))
