@@ -28,6 +28,29 @@ tests:
           - { labels: '{alertname="KafkaProducerIdFlood",severity="warning"}', value: 1 }
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1m, exp_samples: [] }
 
+  - name: 'KafkaDiskFullSoon outlasts a restart without a state file, until an exporter decides or the disk is gone'
+    interval: 1m
+    input_series:
+      - series: kafka_ha_alert_firing{job="k",instance="old",alertname="KafkaDiskFullSoon",broker="1",log_dir="/d"}
+        values: 1x2 stale
+      - series: kafka_ha_alert_state{job="k",instance="old",alertname="KafkaDiskFullSoon",broker="1",log_dir="/d"}
+        values: 2x2 stale
+      - series: kafka_ha_log_dir_usable_bytes{job="k",instance="new",broker="1",log_dir="/d"}
+        values: _x4 9x50
+      # The decision counts although its series ends, as in the broker's restart.
+      - series: kafka_ha_alert_state{job="k",instance="new",alertname="KafkaDiskFullSoon",broker="1",log_dir="/d"}
+        values: _x40 0 0 stale
+      - series: kafka_ha_alert_firing{job="k",instance="old",alertname="KafkaDiskFullSoon",broker="2",log_dir="/gone"}
+        values: 1x2 stale
+      - series: kafka_ha_log_dir_usable_bytes{job="k",instance="old",broker="2",log_dir="/gone"}
+        values: 9x2 stale
+    promql_expr_test:
+      - expr: count by (broker) (ALERTS{alertname="KafkaDiskFullSoon",alertstate="firing"})
+        eval_time: 38m
+        exp_samples: [{ labels: '{broker="1"}', value: 1 }]
+      - { expr: 'ALERTS{alertname="KafkaDiskFullSoon"}', eval_time: 41m, exp_samples: [] }
+      - { expr: 'ALERTS{alertname="KafkaDiskFullSoon"}', eval_time: 50m, exp_samples: [] }
+
   - name: 'KafkaTopicSilent fires once for two exporters, with the labels and the severity from topic.limits'
     interval: 30s
     input_series:

@@ -25,6 +25,7 @@ export const steady: Volumes = () => ({ topics: { audit: 40 * gib, 'debug-logs':
 interface Options {
   readonly minIsr?: number
   readonly compacted?: readonly string[]
+  readonly isPolicyUnknown?: boolean
 }
 
 export class FillingDisks extends TestStore {
@@ -54,7 +55,7 @@ export class FillingDisks extends TestStore {
   }
 
   #poll(brokerIds: readonly number[], names: readonly string[]): void {
-    const { minIsr = 2, compacted = [] } = this.#options
+    const { minIsr = 2, compacted = [], isPolicyUnknown = false } = this.#options
     const controllerId = brokerIds[0] ?? -1
     const partitions = [1, 2, 3].map((first): PartitionSpec => {
       const replicas = [first, (first % 3) + 1, ((first + 1) % 3) + 1]
@@ -69,7 +70,10 @@ export class FillingDisks extends TestStore {
     })
     const plain = configs(Object.fromEntries(names.map((name) => [name, minIsr])))
     const topics = new Map(
-      [...plain.topics].map(([name, config]) => [name, { ...config, isCompacted: compacted.includes(name) }]),
+      [...plain.topics].map(([name, config]) => [
+        name,
+        { ...config, isCompacted: compacted.includes(name), isPolicyUnknown },
+      ]),
     )
     this.receives('liveness', liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }))
       .receives('topology', metadata)
@@ -84,7 +88,7 @@ function disksOf(volumes: ReadonlyMap<number, Volume>): Disks {
   const path = '/data'
   const contents = [...volumes].map(([broker, { topics }]): LogDirContents => {
     const all = Object.entries(topics).map(([topic, bytes]) => ({ topic, bytes, replicas: 3, lackingBytes: 0 }))
-    return { broker, path, topics: all.sort((a, b) => b.bytes - a.bytes), bytesToCopy: 0 }
+    return { broker, path, topics: all.sort((a, b) => b.bytes - a.bytes), replicas: 3 * all.length, bytesToCopy: 0 }
   })
   const directories = [...volumes].map(([broker, { topics, otherFiles = 0, totalBytes = volumeBytes }]) => {
     const sizeBytes = Object.values(topics).reduce((sum, bytes) => sum + bytes, 0)

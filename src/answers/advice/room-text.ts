@@ -40,6 +40,7 @@ export function fillingText(situation: Situation, disk: DiskProblem): FillingTex
 
 function growthSentence({ driver, topics, bytesPerSecond }: DiskForecast): string {
   if (driver === 'copying') return 'The replicas that are being copied to it do not fit.'
+  if (driver === 'new_replicas') return `Replicas keep being added to it, and it fills at ${rateText(bytesPerSecond)}.`
   if (driver === 'other_files')
     return `Files other than this broker's log segments fill it at ${rateText(bytesPerSecond)}.`
   const [first, ...others] = topics
@@ -115,7 +116,9 @@ export function roomSentences(steps: readonly Step[], situation: Situation): rea
   const move = reassignments === 'no' || hasOtherFiles ? '' : ', or move partitions to another disk'
   const topics = usages.flatMap((usage) => usage.topics)
   return [
-    ...(drivers.includes('copying') ? ['If a reassignment adds the replicas, cancel it.'] : []),
+    ...(drivers.includes('copying') || drivers.includes('new_replicas')
+      ? ['If a reassignment adds the replicas, cancel it.']
+      : []),
     isManaged ? "Increase the brokers' storage in the provider's console." : `You can enlarge the volume${move}.`,
     ...(hasOtherFiles && !isManaged
       ? ['Look for other files on the volume, but delete nothing inside a log directory.']

@@ -65,6 +65,7 @@ import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
 import { lastRunningCopy } from '../../engine/questions/what-if/running-copies.ts'
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'
+import { brokersWithoutTrend } from '../../engine/questions/brokers/free-space.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 
@@ -137,7 +138,7 @@ const premises: readonly (readonly [PremiseName, Check])[] = [
   ['started', forRunningBrokers(haveAllStarted)],
   ['topics', forBrokers(areTopicsVisible)],
   ['migration', keepsMigrationSafe],
-  ['faults', hasNoOpenFault],
+  ['faults', (question) => withDiskTrends(question, hasNoOpenFault(question))],
 ]
 
 export function judgeStop(situation: GateSituation, named: Stop, request: StopRequest = {}): StopVerdict {
@@ -179,6 +180,12 @@ function withFailing(judged: readonly Premise[], brokers: readonly number[]): re
   const objection: Objection = { cause: 'disk_filling', brokers: brokers.toSorted((a, b) => a - b) }
   const others = judged.find(({ name }) => name === 'faults')?.objections ?? []
   return [...judged.filter(({ name }) => name !== 'faults'), { name: 'faults', objections: [objection, ...others] }]
+}
+
+/** Says so if a remaining broker's disk could be about to fill unnoticed, as in the first minutes after our start. */
+function withDiskTrends({ situation, stop, running }: Case, faults?: PremiseResult): PremiseResult | undefined {
+  const isUnknown = running.size > 0 && brokersWithoutTrend(situation).some((id) => !stop.brokers.has(id))
+  return isUnknown && faults?.objections.length === 0 ? assumes('disk_trend_unknown') : faults
 }
 
 /** For each broker, whether it may be stopped on its own. Omits brokers that are not up or whose answer is unknown. */

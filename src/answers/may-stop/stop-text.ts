@@ -136,6 +136,9 @@ export const assumptionTexts: Readonly<Record<Assumption, ObjectionSentence>> = 
     text: 'reassignments cannot be listed, so one that began before the exporter started would be missed',
     todo: describeCluster,
   },
+  disk_trend_unknown: {
+    text: "whether a remaining broker's disk fills within an hour, because a trend needs the last 2 to 12 minutes",
+  },
 }
 
 /** The phrases from which the sentence for an objection is built. */

@@ -1,6 +1,12 @@
 /** Sums up what each log directory holds as its broker's response arrives, so that no response has to be kept. */
 import type { LogDir } from '../kafka/describe-log-dirs.ts'
-import { maxListedTopics, type LogDirContents, type Sizes, type TopicContents } from '../../model/facts/disks.ts'
+import {
+  maxListedTopics,
+  missingBytes,
+  type LogDirContents,
+  type Sizes,
+  type TopicContents,
+} from '../../model/facts/disks.ts'
 import { listHas } from '../../model/helpers/int-lists.ts'
 import { findRow, topicsByName, type Partitions } from '../../model/facts/topology.ts'
 import { rowsPerSlice } from './source.ts'
@@ -10,7 +16,7 @@ interface TopicDraft extends Omit<TopicContents, 'lackingBytes'> {
   readonly copies: readonly (readonly [row: number, bytes: number])[]
 }
 
-interface Draft extends Pick<LogDirContents, 'broker' | 'path'> {
+interface Draft extends Pick<LogDirContents, 'broker' | 'path' | 'replicas'> {
   readonly largest: readonly TopicDraft[]
   readonly copies: TopicDraft['copies']
 }
@@ -51,6 +57,7 @@ export class ContentSums {
       this.#drafts.push({
         broker,
         path,
+        replicas: replicas.partitions.length,
         copies,
         largest: topics.sort((a, b) => b.bytes - a.bytes).slice(0, maxListedTopics),
       })
@@ -58,13 +65,10 @@ export class ContentSums {
   }
 
   /** `sizes` must be those of the same poll. */
-  finish({ partitionBytes }: Sizes): readonly LogDirContents[] {
-    // NaN for a partition without a reported size.
-    const lackOf = ([row, bytes]: readonly [number, number]): number =>
-      Math.max(0, (partitionBytes[row] ?? Number.NaN) - bytes)
-    return this.#drafts.map(({ broker, path, largest, copies }) => ({
-      broker,
-      path,
+  finish(sizes: Sizes): readonly LogDirContents[] {
+    const lackOf = ([row, bytes]: readonly [number, number]): number => missingBytes(sizes, row, bytes)
+    return this.#drafts.map(({ largest, copies, ...directory }) => ({
+      ...directory,
       topics: largest.map(({ topic, bytes, replicas, copies: own }) => {
         const lacking = own.reduce((sum, copy) => sum + lackOf(copy), 0)
         return { topic, bytes, replicas, lackingBytes: Number.isNaN(lacking) ? undefined : lacking }

@@ -45,6 +45,8 @@ export interface LogDirContents {
   readonly path: string
   /** The largest first. Small topics are left out if there are many. */
   readonly topics: readonly TopicContents[]
+  /** The number of replicas, also of the topics that are left out. */
+  readonly replicas: number
   /** The known `lackingBytes` of all topics, also of those that are left out. */
   readonly bytesToCopy: number
 }

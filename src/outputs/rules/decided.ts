@@ -3,6 +3,7 @@
  * the result of another, so they do not depend on how a ruler stores, labels or delays its own series.
  */
 import { fixedCautionOf } from '../../answers/advice/alert-cautions.ts'
+import { minDayHistoryMs } from '../../engine/subjects/disks/forecast.ts'
 import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
 import {
   alertingKinds,
@@ -78,13 +79,23 @@ function planned(name: AlertName): string {
   return `(${recent('kafka_ha_alert_planned')} unless ignoring (agreement) ${recent('kafka_ha_alert_firing')} == 1)`
 }
 
-/** What an exporter cannot decide. An exporter whose probes have stalled decides nothing, so Prometheus has to notice. */
+const ofDisk = `(${identityOf('KafkaDiskFullSoon')})`
+/** Longer than a new exporter needs to forecast a day. */
+const beforeRestart = (family: string): string =>
+  `last_over_time(${family}{alertname="KafkaDiskFullSoon"}[${minDayHistoryMs / 3_600_000 + 2}h])`
+
+/** What an exporter cannot decide. `comments` explains each part. */
 const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
+  KafkaDiskFullSoon: `or max by ${ofDisk} (${beforeRestart('kafka_ha_alert_firing')}) > 0
+  and on ${ofDisk} present_over_time(kafka_ha_log_dir_usable_bytes[30m])
+  unless on ${ofDisk} ${beforeRestart('kafka_ha_alert_state')} == 0`,
   KafkaHaBlind: `or 0 * (max by (${cluster}, source) (max_over_time(kafka_ha_source_up{source="liveness"}[2m])) == 0)
 and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1`,
 }
 
 const comments: Readonly<Partial<Record<AlertName, string>>> = {
+  KafkaDiskFullSoon:
+    'The last part keeps the alert after a restart without a state file, until an exporter knows the trend again.',
   KafkaHaBlind:
     'The last part is for an exporter whose probes have stalled, so that it decides nothing. Its value 0 has no text.',
   KafkaConsumerGroupBehind: `The alerts about groups keep the labels and the severity from group.limits. label_replace restores a team or owner that

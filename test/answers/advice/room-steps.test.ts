@@ -4,7 +4,7 @@ import { riskReportOf } from '../../../src/answers/risks/report.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
 import { faultsOf } from '../../../src/engine/tracking/faults/faults.ts'
 import { FillingDisks, flood, gib, steady, type Volumes } from '../../../testbed/scenes/filling-disks.ts'
-import { ask, outcome, take } from '../../../testbed/scenes/stops.ts'
+import { answerTo, ask, outcome, take } from '../../../testbed/scenes/stops.ts'
 
 const status = ({ state }: FillingDisks) => statusOf(state, { version: '1', changes: [] })
 const steps = (scene: FillingDisks) =>
@@ -48,6 +48,11 @@ describe('disks that will be full within the hour', () => {
     expect([first?.action, first?.why]).toEqual(['limit_writes', 'New room lasts only if the growth stops.'])
   })
 
+  it('get no such command either if the policy of the topic is not known', () => {
+    const unread = new FillingDisks({ isPolicyUnknown: true }).play(9, flood(20))
+    expect(status(unread).nextSteps[0]?.why).toBe('New room lasts only if the growth stops.')
+  })
+
   it('keep their warning, so that it does not resolve when things get worse', () => {
     expect(faultsOf(scene.state, ['disk_filling']).map(({ holds }) => holds)).toEqual([true, true, true])
   })
@@ -82,6 +87,15 @@ describe('may-stop', () => {
     expect(outcome(scene.receives('disks', { brokers: new Map([[1, []]]) }), 'broker=1')).toBe('no disk-filling')
   })
 
+  it('says that it has not checked the trend, until the history can rule out a full disk', () => {
+    const statusAfter = (minutes: number, volumes: Volumes) =>
+      answerTo(new FillingDisks().play(minutes, volumes), 'broker=1')?.premises?.find(
+        ({ premise }) => premise === 'faults',
+      )?.status
+    expect([statusAfter(1, steady), statusAfter(3, steady)]).toEqual(['assumed', 'holds'])
+    expect([statusAfter(5, only([2], flood(30))), statusAfter(5, only([1], flood(30)))]).toEqual(['assumed', 'holds'])
+  })
+
   it('refuses a turn for it too', () => {
     expect(take(new FillingDisks().play(9, flood(20)), 'broker=1')?.reasons).toContainEqual(
       expect.objectContaining({ reason: 'disk-filling' }),
@@ -91,6 +105,17 @@ describe('may-stop', () => {
   it('refuses it before the growth has lasted long enough for a page', () => {
     const scene = new FillingDisks().play(4, only([2], flood(5)))
     expect([status(scene).level, outcome(scene, 'broker=1')]).toEqual(['warning', 'no disk-filling'])
+  })
+
+  it('takes an enlarged volume for room, but not a size that moves with its ZFS pool for growth', () => {
+    const inPool: Volumes = (_, minute) => ({
+      topics: { audit: 70 * gib },
+      totalBytes: (100 - 0.8 * (minute % 5)) * gib,
+    })
+    const scene = new FillingDisks()
+    for (let minute = 0; minute < 30; minute++) expect(scene.play(1, inPool).state.judgement.disks).toEqual([])
+    const enlarged: Volumes = (id, minute) => ({ ...flood(20)(id, minute), totalBytes: (minute < 9 ? 100 : 120) * gib })
+    expect(outcome(new FillingDisks().play(10, enlarged), 'broker=1')).toBe('no disk-filling')
   })
 
   it('lets the filling broker itself stop, and plans its restart first', () => {

@@ -36,6 +36,7 @@ it('lists the topics by size, and what the replicas outside the ISR still lack',
   expect(contentsOf({ a: [inSync, lagging], b: [inSync] }, reported, [12, 100, 500])).toEqual({
     broker: 2,
     path: '/data',
+    replicas: 4,
     bytesToCopy: 70,
     topics: [
       { topic: 'b', bytes: 500, replicas: 1, lackingBytes: 0 },

@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
 import { freeSpaceSection } from '../../../src/outputs/state-file/free-space-section.ts'
-import { isTrendKnown } from '../../../src/engine/tracking/faults/disk-space.ts'
-import { FillingDisks, flood, steady } from '../../../testbed/scenes/filling-disks.ts'
+import { isDiskHealthy, isTrendKnown } from '../../../src/engine/tracking/faults/disk-space.ts'
+import { FillingDisks, flood, gib, steady, type Volumes } from '../../../testbed/scenes/filling-disks.ts'
 
+const subject = { broker: '1', log_dir: '/data' }
 const slowly = flood(16 * 60)
 const sectionOf = (scene: FillingDisks) => freeSpaceSection(scene.store, () => scene.now)
 const hoursLeft = ({ state }: FillingDisks) =>
@@ -39,8 +40,24 @@ it.each([
 })
 
 it('lets an alert from before the restart resolve only once the trend is known again', () => {
-  const subject = { broker: '1', log_dir: '/data' }
-  const scene = new FillingDisks().play(3, steady)
+  const scene = new FillingDisks().play(3, flood(70))
   expect(isTrendKnown(scene.state, subject, true)).toBe(false)
-  expect(isTrendKnown(scene.play(4, steady).state, subject, true)).toBe(true)
+  expect(isTrendKnown(scene.play(4, flood(70)).state, subject, true)).toBe(true)
+  expect(isTrendKnown(new FillingDisks().play(3, steady).state, subject, true)).toBe(true)
+})
+
+const growing =
+  (usedGib: number, gibPerHour: number, toothGib = 0): Volumes =>
+  (_, minute) => ({ topics: { audit: (usedGib + (gibPerHour * minute) / 60 + (toothGib * (minute % 5)) / 5) * gib } })
+
+it.each([
+  ['still fills within a day', growing(70, 1.5, 1), 90, false],
+  ['is busy, and has not been watched for an hour', growing(70, 0, 1), 30, false],
+  ['is busy, but has not lost space in an hour', growing(70, 0, 1), 80, true],
+  ['gets too few writes to fill', growing(70, 0.2), 5, true],
+  ['is half empty', growing(40, 3), 5, true],
+  ['has been watched for long enough, and has more than a day left', growing(60, 1.2), 370, true],
+])("decides on the day's warning from before a restart if the volume %s", (_, volumes, minutes, isOver) => {
+  const { state } = new FillingDisks().play(minutes, volumes)
+  expect([state.judgement.disks, isDiskHealthy(state, subject, true)]).toEqual([[], isOver])
 })

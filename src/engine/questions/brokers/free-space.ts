@@ -1,7 +1,8 @@
 /** What the history of a log directory's free space covers. */
+import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
-import { coversAnHour } from '../../subjects/disks/forecast.ts'
+import { coversADay, coversAnHour } from '../../subjects/disks/forecast.ts'
 import { noSpaceHistory, type SpaceHistory } from '../../subjects/disks/space-history.ts'
 
 export interface FreeSpace {
@@ -13,15 +14,18 @@ const maxSamples = 60
 /** A forecast of more than this rests on hours, and not on the last minutes. */
 const longForecastMs = 2 * 3_600_000
 
-function spaceOf({ history }: Situation, broker: number, path: string): SpaceHistory {
-  return (
-    history.disks.brokers.get(broker)?.directories.find(({ newest }) => newest.path === path)?.space ?? noSpaceHistory
-  )
+function volumeOf(
+  { history }: Situation,
+  broker: number,
+  path: string,
+): { readonly space: SpaceHistory; readonly totalBytes?: number | undefined } {
+  const directories = history.disks.brokers.get(broker)?.directories
+  return directories?.find(({ newest }) => newest.path === path) ?? { space: noSpaceHistory }
 }
 
 /** The free space over the time on which a disk's forecast rests, oldest first. */
 export function freeSpaceOf(situation: Situation, { broker, path, forecast }: DiskProblem): readonly FreeSpace[] {
-  const { recent, lows } = spaceOf(situation, broker, path)
+  const { recent, lows } = volumeOf(situation, broker, path).space
   const all = (forecast?.fullInMs ?? 0) > longForecastMs ? [...lows.slice(0, -1), ...recent.slice(-1)] : recent
   const stride = Math.ceil(all.length / maxSamples)
   return all
@@ -35,9 +39,23 @@ export function watchedFor(
   broker: number,
   path: string,
 ): { ms: number; coversAnHour: boolean } | undefined {
-  const space = spaceOf(situation, broker, path)
+  const { space } = volumeOf(situation, broker, path)
   const { recent, lows } = space
   const [first, last] = [recent[0], recent.at(-1)]
   if (first === undefined || last === undefined) return undefined
   return { ms: last.at - Math.min(first.at, lows[0]?.at ?? first.at), coversAnHour: coversAnHour(space) }
 }
+
+/** Whether the history can end a forecast for the next day that an earlier process has made. */
+export function isDayCovered(situation: Situation, broker: number, path: string): boolean {
+  const { space, totalBytes } = volumeOf(situation, broker, path)
+  return coversADay(space, totalBytes)
+}
+
+/** The running brokers with a volume whose history is too short to rule out that it fills within an hour. */
+export const brokersWithoutTrend = memoize((situation: Situation): readonly number[] =>
+  [...situation.history.disks.brokers].flatMap(([id, { directories }]) => {
+    const isYoung = directories.some(({ space }) => space.recent.length > 0 && !coversAnHour(space))
+    return isYoung && situation.judgement.brokers.get(id)?.state === 'up' ? [id] : []
+  }),
+)

@@ -228,6 +228,7 @@ export type Assumption =
   | 'coordinators_unread'
   | 'offsets_unread'
   | 'reassignments_unread'
+  | 'disk_trend_unknown'
 
 /** The result of checking one premise. The premise holds if there is no objection. */
 export interface PremiseResult {

@@ -51,6 +51,8 @@ interface Directory {
   readonly space: SpaceHistory
   readonly totalBytes: number | undefined
   readonly forecast: DiskForecast | undefined
+  /** The volume's size has fallen, so it shares its space with others, as a ZFS dataset does. */
+  readonly hasShrunk?: boolean
 }
 
 export interface RestoredSpace extends Pick<SpaceHistory, 'lows' | 'recent'> {
@@ -152,20 +154,24 @@ export function logBytesOnVolume(
 function nextDirectory(before: Directory | undefined, newest: LogDir, reading: Omit<SpaceReading, 'free'>): Directory {
   const { usableBytes: free, totalBytes = before?.totalBytes } = newest
   const known = spaceAtSize(before, totalBytes)
-  if (!newest.isOnline) return { newest, space: known, totalBytes, forecast: before?.forecast }
-  if (free === undefined) return { newest, space: known, totalBytes, forecast: undefined }
+  const hasShrunk = before?.hasShrunk === true || (totalBytes ?? 0) < (before?.totalBytes ?? 0)
+  const same = { newest, totalBytes, hasShrunk }
+  if (!newest.isOnline) return { ...same, space: known, forecast: before?.forecast }
+  if (free === undefined) return { ...same, space: known, forecast: undefined }
   const space = nextSpace(known, { ...reading, free })
-  return { newest, space, totalBytes, forecast: forecastOf(space, totalBytes, before?.forecast) }
+  return { ...same, space, forecast: forecastOf(space, totalBytes, before?.forecast) }
 }
 
 /**
  * The earlier samples, for a volume that now has this size. If the size has more than halved, the directory has moved,
- * and they say nothing about it. The size of a ZFS dataset changes too, but gradually, and that is no resize.
+ * and they say nothing about it. The size of a ZFS dataset falls and rises with the other datasets of its pool, and that
+ * is no resize.
  */
 function spaceAtSize(before: Directory | undefined, totalBytes: number | undefined): SpaceHistory {
   if (before?.totalBytes === undefined || totalBytes === undefined) return before?.space ?? noSpaceHistory
   if (totalBytes < before.totalBytes / 2) return noSpaceHistory
-  return totalBytes > 1.02 * before.totalBytes ? resized(before.space, totalBytes - before.totalBytes) : before.space
+  const isResized = before.hasShrunk !== true && totalBytes > 1.02 * before.totalBytes
+  return isResized ? resized(before.space, totalBytes - before.totalBytes) : before.space
 }
 
 /** A broker's log directories as last reported, each with its last known free space. Written to the state file. */

@@ -10,8 +10,11 @@ import {
   lastOf,
   lasts,
   netRate,
+  peakRate,
+  rateSinceLow,
   recoveriesFrom,
   sinceLastStep,
+  withoutLast,
   type Point,
   type Window,
 } from './trend.ts'
@@ -26,8 +29,12 @@ export interface DiskForecast {
   /** From the time of the poll. */
   readonly fullInMs: number
   readonly bytesPerSecond: number
-  /** `copying`: the replicas that are being copied here do not fit. `other_files`: they grow more than the partitions. */
-  readonly driver: 'writes' | 'copying' | 'other_files'
+  /**
+   * - `copying`: the replicas that are being copied here do not fit.
+   * - `new_replicas`: those fit, but more keep being added.
+   * - `other_files`: they grow more than the partitions.
+   */
+  readonly driver: 'writes' | 'copying' | 'new_replicas' | 'other_files'
   /** The topics that together explain most of the growth, the fastest first. */
   readonly topics: readonly GrowingTopic[]
   readonly pages: boolean
@@ -46,6 +53,8 @@ const longSpansMs = [hour, 3 * hour, 6 * hour]
 /** How long a volume must have been watched before the absence of a forecast says anything about the next day. */
 export const minDayHistoryMs = 6 * hour
 const trustFactor = 4
+/** A new broker or topic grows until retention sets in, so slow growth counts only once the volume is half full. */
+const maxFreeShare = 0.5
 /** A forecast ends only when the time left is this many times its limit, so that it does not come and go. */
 const hysteresis = 1.5
 /**
@@ -53,6 +62,11 @@ const hysteresis = 1.5
  * have left less than this share of the volume free.
  */
 const lastResort = { ms: 10 * minute, share: 0.05 }
+/**
+ * With less than this time left, a volume that is below its last low point is worth a warning, even if it has always
+ * recovered. A clean-up by an operator looks like one by retention, and need not come again.
+ */
+const soonMs = 45 * minute
 /** A topic is named if it explains this share of the growth. */
 const minTopicShare = 0.15
 const maxTopics = 3
@@ -84,8 +98,8 @@ export function forecastOf(
   const short = shortTrend(volume)
   const isImminent = short !== undefined && room <= short.rate * lastResort.ms
   const recoveries = recoveriesFrom(
-    history.lows.map(({ at, free: level }) => ({ at, level })),
-    // A volume that was all but full was rescued, and has no cycle.
+    levelsOf(history.lows),
+    // Lower points do not count: a volume that was all but full was rescued by an operator, and not by retention.
     lastResort.share * (totalBytes ?? 0),
     // With some tolerance, because a poll rarely hits the lowest point.
     1.1 * free,
@@ -93,14 +107,11 @@ export function forecastOf(
   // Two recoveries show a cycle. One may have been an operator who made room, but has not stopped the writer.
   const isUsual = recoveries.count >= 2 && (short?.rate ?? 0) <= 1.5 * recoveries.usualRate
   const urgent = isUsual && !isImminent ? undefined : short
-  // A new broker or topic grows until retention sets in, so slow growth counts only once the volume is half full.
-  const isNewLow = freeShare <= 0.5 && recoveries.count === 0
-  const rate = urgent?.rate ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
-  if (rate === undefined) return undefined
+  const isNewLow = freeShare <= maxFreeShare && recoveries.count === 0
+  const rate = urgent?.rate ?? soonRate(volume) ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
+  if (rate === undefined) return forecastOfAdditions(history)
   const driver = !fits ? 'copying' : isDrivenByOtherFiles(history, volume) ? 'other_files' : 'writes'
-  const hasLasted =
-    before?.pages === true ||
-    (urgent?.isEstablished === true && isSustained(volume) && (isImminent || growsInEachCycle(volume)))
+  const hasLasted = before?.pages === true || (urgent?.isEstablished === true && isSustained(volume))
   return {
     fullInMs: room / rate,
     bytesPerSecond: rate * 1_000,
@@ -109,6 +120,18 @@ export function forecastOf(
     pages:
       urgent !== undefined && hasLasted && (driver !== 'other_files' || (isImminent && freeShare <= lastResort.share)),
   }
+}
+
+/**
+ * The forecast while replicas keep being added, as when a tool moves partitions in batches. Only the end of the current
+ * batch is known, so the copies count as growth. That never pages, because each batch may be the last.
+ */
+function forecastOfAdditions({ recent }: SpaceHistory): DiskForecast | undefined {
+  const { free = 0, additions = 0 } = recent.at(-1) ?? {}
+  if (additions - (recent[0]?.additions ?? 0) < 2) return undefined
+  const rate = soonRate({ recent: levelsOf(recent), room: free })
+  if (rate === undefined) return undefined
+  return { fullInMs: free / rate, bytesPerSecond: rate * 1_000, driver: 'new_replicas', topics: [], pages: false }
 }
 
 /** The rate, if the volume will be full within an hour. `isEstablished`: the trend is longer than a retention cycle. */
@@ -130,29 +153,70 @@ function shortTrend(volume: Volume): { rate: number; isEstablished: boolean } | 
   return hasHalved && (isEstablished || net === undefined) ? { rate: current, isEstablished } : undefined
 }
 
-/** Whether the growth is still going on, and did so before the last 2 minutes. One burst must not page afterwards. */
-function isSustained(volume: Volume): boolean {
-  const { recent } = volume
-  const earlier = recent.slice(0, recent.length - lastOf(recent, 2 * minute).length + 1)
-  return [lastOf(recent, minute), lastOf(earlier, 2 * minute)].every((part) => fillsInAnHour(volume, grossRate(part)))
+/** The rate, if the volume will be full within `soonMs`, both by the last retention cycle and by the last minutes. */
+function soonRate({ recent, room }: Pick<Volume, 'recent' | 'room'>): number | undefined {
+  const rate = Math.min(rateSinceLow(recent, retentionCycleMs), grossRate(lastOf(recent, 2 * minute)))
+  return rate > 0 && room <= rate * soonMs ? rate : undefined
 }
 
-/** Whether the last two retention cycles have each left a sawtooth lower. Its writes go on after a burst has ended. */
-function growsInEachCycle(volume: Volume): boolean {
+/** Whether the growth is still going on, and did so before the last 2 minutes. One burst must not page. */
+function isSustained(volume: Volume): boolean {
+  const { recent, room } = volume
+  const earlier = withoutLast(recent, 2 * minute)
+  const writeRate = Math.min(grossRate(lastOf(recent, minute)), grossRate(lastOf(earlier, 2 * minute)))
+  if (!fillsInAnHour(volume, writeRate)) return false
+  const hasFreedSpace = (cycles: number): boolean =>
+    hasSteps(lastOf(recent, cycles * retentionCycleMs), writeRate * minute)
+  // A burst can hide one step of a sawtooth. So one cycle without a step is enough only if time is short.
+  const isUrgent = room <= writeRate * lastResort.ms && !hasBurst(lastOf(recent, retentionCycleMs), writeRate)
+  return !hasFreedSpace(isUrgent ? 1 : 2) || keepsSinking(volume, writeRate)
+}
+
+const hasBurst = (points: readonly Point[], writeRate: number): boolean => peakRate(points) > 1.25 * writeRate
+
+/**
+ * Whether a sawtooth keeps sinking, and was not just lowered by a burst. The write rate alone cannot show that, because
+ * the usual writes go on after a burst. So the last retention cycle must have ended lower, and either the writes have
+ * become faster, or an earlier cycle has lost about as much.
+ */
+function keepsSinking(volume: Volume, writeRate: number): boolean {
   const { recent } = volume
-  const earlier = recent.slice(0, recent.length - lastOf(recent, retentionCycleMs).length + 1)
-  if (!hasSteps(lastOf(recent, 2 * retentionCycleMs))) return true
-  return [recent, earlier].every((points) => fillsInAnHour(volume, netRate(points, oneCycle) ?? Infinity))
+  const newest = netRate(recent, oneCycle) ?? writeRate
+  if (!fillsInAnHour(volume, newest)) return false
+  // A burst shows in the low points of two cycles, so compare with the time before those.
+  const earlier = withoutLast(recent, 2 * retentionCycleMs)
+  if (lasts(earlier, 2 * minute) && writeRate - grossRate(earlier) >= newest / 2) return true
+  const before = netRate(earlier, oneCycle)
+  if (before === undefined) return !hasBurst(recent, writeRate)
+  // Polls miss the low points by a little, which on a tight volume would pass for growth.
+  return Math.min(before, newest) >= Math.max(before, newest) / 3
+}
+
+const levelsOf = (samples: readonly SpaceSample[]): readonly Point[] =>
+  samples.map(({ at, free }) => ({ at, level: free }))
+
+/** Whether the current writes could not fill the volume within `ms`, even if retention freed nothing. */
+function outlastsWrites({ recent }: SpaceHistory, ms: number): boolean {
+  const points = levelsOf(recent)
+  return lasts(points, 2 * minute) && (points.at(-1)?.level ?? 0) > grossRate(points) * ms
 }
 
 /** Whether the history is long enough for the absence of a forecast to say anything about the next hour. */
-export function coversAnHour({ recent }: SpaceHistory): boolean {
-  return (
-    netRate(
-      recent.map(({ at, free }) => ({ at, level: free })),
-      shortWindow,
-    ) !== undefined
-  )
+export function coversAnHour(history: SpaceHistory): boolean {
+  return netRate(levelsOf(history.recent), shortWindow) !== undefined || outlastsWrites(history, hysteresis * hour)
+}
+
+/**
+ * Whether the history shows that a forecast for the next day, which an earlier process may have made, no longer
+ * applies. That takes hours only if the volume is over half full and keeps losing space.
+ */
+export function coversADay(history: SpaceHistory, totalBytes: number | undefined): boolean {
+  const [lows, free] = [levelsOf(history.lows), history.recent.at(-1)?.free ?? 0]
+  const limitMs = trustFactor * minDayHistoryMs * hysteresis
+  if (free > maxFreeShare * (totalBytes ?? 0) || outlastsWrites(history, limitMs)) return true
+  const cycleMs = Math.min(minDayHistoryMs, durationOf(lows)) / 6
+  const rateAfter = (minSpanMs: number) => netRate(lows, { spanMs: minDayHistoryMs, minSpanMs, cycleMs })
+  return rateAfter(minDayHistoryMs) !== undefined || free > (rateAfter(hour) ?? Infinity) * limitMs
 }
 
 /** The rate of the shortest long trend that will fill the volume within the time for which it is trusted. */

@@ -1,6 +1,6 @@
 /** What is remembered of one log directory's volume: its free space over the last day, and what has used it up. */
 import { maxListedTopics, type LogDirContents, type TopicContents } from '../../../model/facts/disks.ts'
-import type { Point } from './trend.ts'
+import { sumOf, type Point } from './trend.ts'
 
 /** A volume at one poll. */
 export interface SpaceSample {
@@ -11,6 +11,8 @@ export interface SpaceSample {
   readonly logBytes?: number | undefined
   /** The bytes that were copied here from other replicas since the history began. Producers did not cause that growth. */
   readonly copied: number
+  /** How many polls since the history began have found new replicas in the directory. */
+  readonly additions?: number
 }
 
 export interface TopicHistory extends TopicContents {
@@ -27,35 +29,52 @@ export interface SpaceHistory {
   readonly topics: readonly TopicHistory[] | undefined
   /** What replicas that are catching up or being moved here will still take. */
   readonly bytesToCopy: number
+  /** The number of replicas at the last poll that showed the topics. */
+  readonly replicas?: number | undefined
 }
 
 export const noSpaceHistory: SpaceHistory = { recent: [], lows: [], topics: undefined, bytesToCopy: 0 }
 
-/** Long enough for the trend of 15 minutes, with a retention cycle before it (forecast.ts). */
-const recentMs = 22 * 60_000
+/** Long enough for four retention cycles (forecast.ts). */
+const recentMs = 26 * 60_000
 /** Over a day, so that the history has yesterday's low at this hour. */
 export const lowsMs = 26 * 3_600_000
 const lowPeriodMs = 300_000
 const minSampleGapMs = 15_000
 const minTopicGapMs = 50_000
 
-export interface SpaceReading extends Omit<SpaceSample, 'copied'> {
+export interface SpaceReading extends Omit<SpaceSample, 'copied' | 'additions'> {
   readonly contents: LogDirContents | undefined
 }
 
+/** How much a listed topic has grown since the previous poll, and how much of that was copied here. */
+interface TopicGrowth {
+  readonly topic: TopicContents
+  readonly previous: TopicHistory | undefined
+  readonly growth: number
+  readonly copied: number
+}
+
 export function nextSpace(before: SpaceHistory, { contents, ...reading }: SpaceReading): SpaceHistory {
-  const known = new Map(before.topics?.map((each) => [each.topic, each]))
-  const grown = contents?.topics.map((topic) => {
-    const previous = known.get(topic.topic)
-    return { topic, previous, copied: before.topics === undefined ? 0 : copiedSince(previous, topic, before.topics) }
-  })
+  const grown = contents && growthOfTopics(before.topics, contents.topics)
   const last = before.recent.at(-1)
+  const hasNewReplicas = (contents?.replicas ?? 0) > (before.replicas ?? Infinity)
   // Without the topics of both polls, take the growth for the rest of a known copy.
   const newlyCopied =
-    grown === undefined || before.topics === undefined
+    contents === undefined || grown === undefined || before.topics === undefined
       ? Math.min(before.bytesToCopy, Math.max(0, (last?.free ?? 0) - reading.free))
-      : grown.reduce((sum, each) => sum + each.copied, 0)
-  const sample = { ...reading, copied: (last?.copied ?? 0) + newlyCopied }
+      : copiedToDirectory(grown, {
+          unlistedGrowth: unlistedGrowth(before, reading, contents),
+          hasNewReplicas,
+          lessToCopy: before.bytesToCopy - contents.bytesToCopy,
+        })
+  const isAddition =
+    hasNewReplicas || grown?.some(({ topic, previous }) => topic.replicas > (previous?.replicas ?? Infinity))
+  const sample = {
+    ...reading,
+    copied: (last?.copied ?? 0) + newlyCopied,
+    additions: (last?.additions ?? 0) + (isAddition === true ? 1 : 0),
+  }
   return {
     recent: appended(before.recent, sample, minSampleGapMs),
     lows: withLow(before.lows, sample),
@@ -64,20 +83,47 @@ export function nextSpace(before: SpaceHistory, { contents, ...reading }: SpaceR
       return { ...topic, levels: appended(earlier, { at: sample.at, level: -topic.bytes }, minTopicGapMs) }
     }),
     bytesToCopy: contents?.bytesToCopy ?? before.bytesToCopy - newlyCopied,
+    replicas: contents?.replicas ?? before.replicas,
   }
 }
 
 /**
- * How much of a topic's growth in the directory was copied from other replicas: what its replicas lack less than
- * before. If it has new replicas, or what they lack is not known, all of the growth may have been copied. A topic that
- * was not listed before had at most the size of the last one listed.
+ * A topic's growth was copied as far as its replicas have come closer to their leaders' size. If the topic has new
+ * replicas, all of it may have been copied. An unknown size of a leader excuses no growth.
  */
-function copiedSince(before: TopicContents | undefined, now: TopicContents, listed: readonly TopicContents[]): number {
-  const unlistedBytes = listed.length < maxListedTopics ? 0 : (listed.at(-1)?.bytes ?? 0)
-  const growth = Math.max(0, now.bytes - (before?.bytes ?? unlistedBytes))
-  if (before?.lackingBytes === undefined || now.lackingBytes === undefined || now.replicas > before.replicas)
-    return growth
-  return Math.min(growth, Math.max(0, before.lackingBytes - now.lackingBytes))
+function growthOfTopics(before: SpaceHistory['topics'], topics: readonly TopicContents[]): readonly TopicGrowth[] {
+  const known = new Map(before?.map((each) => [each.topic, each]))
+  // A topic that was not listed had at most the size of the last one listed.
+  const unlistedBytes = (before?.length ?? 0) < maxListedTopics ? 0 : (before?.at(-1)?.bytes ?? 0)
+  return topics.map((topic) => {
+    const previous = known.get(topic.topic)
+    const growth = before === undefined ? 0 : Math.max(0, topic.bytes - (previous?.bytes ?? unlistedBytes))
+    if (previous === undefined || topic.replicas > previous.replicas) return { topic, previous, growth, copied: growth }
+    const caughtUp = (previous.lackingBytes ?? 0) - (topic.lackingBytes ?? Infinity)
+    return { topic, previous, growth, copied: Math.min(growth, Math.max(0, caughtUp)) }
+  })
+}
+
+/** The growth of the topics that are too small to be listed. */
+function unlistedGrowth(
+  before: SpaceHistory,
+  { logBytes }: Pick<SpaceSample, 'logBytes'>,
+  { topics }: LogDirContents,
+): number {
+  const logBytesBefore = before.recent.at(-1)?.logBytes
+  if (topics.length < maxListedTopics || logBytes === undefined || logBytesBefore === undefined) return 0
+  const listedGrowth = sumOf(topics.map(({ bytes }) => bytes)) - sumOf(before.topics?.map(({ bytes }) => bytes) ?? [])
+  return Math.max(0, logBytes - logBytesBefore - listedGrowth)
+}
+
+/** The same rule for the whole directory, because the listed topics may hold only a small part of the copies. */
+function copiedToDirectory(
+  listed: readonly TopicGrowth[],
+  change: { readonly unlistedGrowth: number; readonly hasNewReplicas: boolean; readonly lessToCopy: number },
+): number {
+  const byTopic = sumOf(listed.map(({ copied }) => copied)) + (change.hasNewReplicas ? change.unlistedGrowth : 0)
+  const growth = sumOf(listed.map((each) => each.growth)) + change.unlistedGrowth
+  return Math.max(byTopic, Math.min(growth, change.lessToCopy))
 }
 
 /** Adds the newest sample. It replaces its predecessor if that came too soon after the one before. */

@@ -28,6 +28,11 @@ export function lastOf(points: readonly Point[], ms: number): readonly Point[] {
   return points.slice(Math.max(0, before))
 }
 
+/** The points up to the first of `lastOf`. */
+export function withoutLast(points: readonly Point[], ms: number): readonly Point[] {
+  return points.slice(0, points.length - lastOf(points, ms).length + 1)
+}
+
 export function durationOf(points: readonly Point[]): number {
   return (points.at(-1)?.at ?? 0) - (points[0]?.at ?? 0)
 }
@@ -41,14 +46,15 @@ function intervalsOf(points: readonly Point[]): readonly { readonly fall: number
   }))
 }
 
-const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
+export const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
 
 /** The most by which the level may rise and still count as falling steadily. */
 const noiseOf = (points: readonly Point[]): number =>
   minStepShare * sumOf(intervalsOf(points).map(({ fall }) => Math.max(0, fall)))
 
-export function hasSteps(points: readonly Point[]): boolean {
-  return sumOf(intervalsOf(points).map(({ fall }) => Math.max(0, -fall))) > noiseOf(points)
+/** `noise` must be given if a burst may have inflated the falls. */
+export function hasSteps(points: readonly Point[], noise = noiseOf(points)): boolean {
+  return sumOf(intervalsOf(points).map(({ fall }) => Math.max(0, -fall))) > noise
 }
 
 /** The points since the level last rose in a step. */
@@ -90,6 +96,19 @@ export function netRate(all: readonly Point[], { spanMs, minSpanMs, cycleMs }: W
   return from && to && (from.level - to.level) / Math.max(to.at - from.at, minSpanMs - slackMs)
 }
 
+/** The rate from the low point of the cycle before the last one to the newest point. 0 if the series is too short. */
+export function rateSinceLow(points: readonly Point[], cycleMs: number): number {
+  const last = points.at(-1)
+  if (last === undefined) return 0
+  const low = lowestOf(lastOf(points, 2 * cycleMs).filter(({ at }) => last.at - at >= cycleMs - slackMs))
+  return low === undefined ? 0 : (low.level - last.level) / (last.at - low.at)
+}
+
+/** The fastest fall between two points. */
+export function peakRate(points: readonly Point[]): number {
+  return Math.max(0, ...intervalsOf(points).map(({ fall, ms }) => fall / Math.max(1, ms)))
+}
+
 /** A level has recovered from a low point once it is this many times as high. */
 const recoveryFactor = 1.25
 
@@ -110,6 +129,5 @@ export function recoveriesFrom(points: readonly Point[], floor: number, limit: n
     if (hasReversed) extreme = { level, isFalling: !isFalling }
     else extreme = { level: isFalling ? Math.min(level, extreme.level) : Math.max(level, extreme.level), isFalling }
   }
-  const rates = intervalsOf(points.slice(0, end)).map(({ fall, ms }) => fall / Math.max(1, ms))
-  return { count, usualRate: Math.max(0, ...rates) }
+  return { count, usualRate: peakRate(points.slice(0, end)) }
 }

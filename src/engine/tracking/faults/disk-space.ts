@@ -1,7 +1,7 @@
 /** The faults of volumes that are filling up, and which volumes their forecasts cover. */
 import { isAboutToFail, type DiskProblem } from '../../subjects/brokers/disks.ts'
 import type { Situation } from '../../situation.ts'
-import { watchedFor } from '../../questions/brokers/free-space.ts'
+import { isDayCovered, watchedFor } from '../../questions/brokers/free-space.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'
 import type { Detection, FaultSubject } from './fault.ts'
 import { areDisksKnown, isRemovedBroker, ofDisk } from './replicas.ts'
@@ -44,10 +44,17 @@ export function diskAlmostFull(situation: Situation): readonly Detection<DiskPro
  */
 export function isTrendKnown(situation: Situation, subject: FaultSubject, isInherited: boolean): boolean {
   if (isRemovedBroker(situation, subject)) return true
+  const isWatched = (broker: number, path: string): boolean => watchedFor(situation, broker, path)?.coversAnHour ?? true
+  return areDisksKnown(situation, subject) && (!isInherited || holdsForEachDir(situation, subject, isWatched))
+}
+
+function holdsForEachDir(
+  situation: Situation,
+  subject: FaultSubject,
+  test: (broker: number, path: string) => boolean,
+): boolean {
   const [broker, path] = [Number(subject['broker']), subject['log_dir']]
-  const paths = reportedLogDirs(situation, broker).filter((each) => path === undefined || each === path)
-  const isWatched = (each: string): boolean => watchedFor(situation, broker, each)?.coversAnHour ?? true
-  return areDisksKnown(situation, subject) && (!isInherited || paths.every(isWatched))
+  return reportedLogDirs(situation, broker).every((each) => (path !== undefined && each !== path) || test(broker, each))
 }
 
 /**
@@ -57,7 +64,8 @@ export function isTrendKnown(situation: Situation, subject: FaultSubject, isInhe
 export function isDiskHealthy(situation: Situation, subject: FaultSubject, isInherited: boolean): boolean {
   const isSubject = ({ broker, path }: DiskProblem): boolean =>
     String(broker) === subject['broker'] && path === subject['log_dir']
-  return isTrendKnown(situation, subject, isInherited) && !situation.judgement.disks.some(isSubject)
+  if (!isTrendKnown(situation, subject, isInherited) || situation.judgement.disks.some(isSubject)) return false
+  return !isInherited || holdsForEachDir(situation, subject, (broker, path) => isDayCovered(situation, broker, path))
 }
 
 export interface DiskCoverage {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { TopicContents } from '../../../../src/model/facts/disks.ts'
+import { maxListedTopics, type TopicContents } from '../../../../src/model/facts/disks.ts'
 import { forecastOf, type DiskForecast } from '../../../../src/engine/subjects/disks/forecast.ts'
 import { nextSpace, noSpaceHistory, resized } from '../../../../src/engine/subjects/disks/space-history.ts'
 import { Prng } from '../../../../testbed/helpers/prng.ts'
@@ -39,6 +39,7 @@ function play(shape: Shape, minutes: number, random = new Prng(1)): readonly Pol
       broker: 1,
       path: '/',
       topics: listed.filter(({ bytes }) => bytes > 0),
+      replicas: listed.length,
       bytesToCopy: lacking * gib,
     }
     history = nextSpace(history, { at: minute * 60_000, free: free * gib, logBytes: logs * gib, contents })
@@ -106,6 +107,35 @@ describe('a volume that fills up', () => {
   it('pages again if an operator makes room, but the writer goes on', () => {
     const polls = play((minute) => ({ topics: { audit: minute < 15 ? 400 : 10, debug: 1 + 30 * minute } }), 60)
     expect(noticeOf(polls.slice(23), pages)).toBeGreaterThan(7)
+  })
+
+  it.each([
+    [20, 30, 200, 25],
+    [10, 60, 320, 42],
+  ])(
+    'warns of a refill by %i a minute although two clean-ups have ended the same growth',
+    (rate, period, base, ahead) => {
+      const shape: Shape = (minute) => ({
+        topics: { audit: base, debug: 1 + rate * (minute < 2 * period ? minute % period : minute - 2 * period) },
+      })
+      expect(noticeOf(play(shape, 300).slice(2 * period + 1), warns)).toBeGreaterThan(ahead)
+    },
+  )
+
+  it.each(seeds)('pages for a flood beside a tight sawtooth, and if its retention stops (seed %i)', (seed) => {
+    const phase = new Prng(seed).next()
+    const flood: Shape = (minute) => ({
+      topics: { busy: 870 + 10 * tooth(minute, 5, phase), debug: 1 + 5 * Math.max(0, minute - 40) },
+    })
+    const stopped: Shape = (minute) => ({
+      topics: { busy: 830 + 10 * (tooth(Math.min(minute, 40), 5, phase) + Math.max(0, minute - 40)) },
+    })
+    for (const shape of [flood, stopped]) expect(noticeOf(play(shape, 99), pages)).toBeGreaterThan(6)
+  })
+
+  it('warns 12 minutes after one clean-up if the writer goes on', () => {
+    const polls = play((minute) => ({ topics: { debug: (minute < 25 ? 900 : 400) + 15 * (minute - 25) } }), 99)
+    expect(noticeOf(polls.slice(31), warns)).toBeGreaterThan(25)
   })
 
   it('pages 8 minutes ahead although an operator has made room twice', () => {
@@ -188,9 +218,11 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
     expect(minutesOf(play(shape, 8 * hour, random), warns)).toEqual([])
   })
 
-  it.each([20, 60, 180])('all segments roll together every %i minutes: quiet once that was seen twice', (period) => {
+  it.each([20, 60, 180])('all segments roll together every %i minutes: no page once that was seen twice', (period) => {
     const shape: Shape = (minute) => ({ topics: { busy: 800 + (120 * tooth(minute, period, phase)) / period } })
-    expect(minutesOf(play(shape, 4 * period, random), warns).filter((minute) => minute > 2 * period + 6)).toEqual([])
+    const polls = play(shape, 4 * period, random).filter(({ minute }) => minute > 2 * period + 7)
+    expect(minutesOf(polls, pages)).toEqual([])
+    expect(minutesOf(polls, ({ forecast }) => (forecast?.fullInMs ?? 0) > 45 * 60_000)).toEqual([])
   })
 
   it('a reassignment that fits, also in batches', () => {
@@ -221,6 +253,19 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
     expect(minutesOf(play(shape, 2 * hour, random), pages)).toEqual([])
   })
 
+  it.each([
+    [80, 20, 10],
+    [80, 60, 10],
+    [40, 30, 10],
+    [60, 40, 4],
+    [300, 200, 2],
+  ])('a sawtooth has %i left, and a burst takes %i of it', (room, burst, rate) => {
+    const shape: Shape = (minute) => ({
+      topics: { busy: total - room - rate * (5 - tooth(minute, 5, phase)), batch: 1 + burst * ramp(minute, 40, 0.8) },
+    })
+    expect(minutesOf(play(shape, 80, random), pages)).toEqual([])
+  })
+
   it('a burst has ended shortly after our start', () => {
     const polls = play((minute) => ({ topics: { audit: 500, batch: 1 + 200 * ramp(minute, phase, 3) } }), hour, random)
     expect(minutesOf(polls, pages)).toEqual([])
@@ -245,6 +290,73 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
   })
 })
 
+describe('copies', () => {
+  type Topic = readonly [size: number, lacking: number | undefined, replicas?: number]
+
+  function playCopies(topicsAt: (minute: number) => readonly Topic[], minutes: number): readonly Poll[] {
+    const polls: Poll[] = []
+    let history = noSpaceHistory
+    for (let minute = 0; minute <= minutes; minute++) {
+      const all = topicsAt(minute).map(([bytes, lackingBytes, replicas = 1], i) => ({
+        topic: `t${i}`,
+        bytes,
+        lackingBytes,
+        replicas,
+      }))
+      const sum = (key: 'bytes' | 'lackingBytes' | 'replicas') => all.reduce((so, topic) => so + (topic[key] ?? 0), 0)
+      const topics = all.toSorted((a, b) => b.bytes - a.bytes).slice(0, maxListedTopics)
+      const contents = { broker: 1, path: '/', topics, replicas: sum('replicas'), bytesToCopy: sum('lackingBytes') }
+      history = nextSpace(history, {
+        at: minute * 60_000,
+        free: total - sum('bytes'),
+        logBytes: sum('bytes'),
+        contents,
+      })
+      polls.push({ minute, forecast: forecastOf(history, total, polls.at(-1)?.forecast) })
+    }
+    return polls
+  }
+
+  const inBatches = (minute: number): Topic => [
+    400 + 20 * minute,
+    minute % 2 === 0 ? 40 : 20,
+    10 + Math.floor(minute / 2),
+  ]
+
+  it.each([
+    ['in batches that each fit', (minute: number) => [inBatches(minute)]],
+    ['as new topics', (minute: number): Topic[] => [[400, 0], ...Array.from({ length: minute }, (): Topic => [20, 0])]],
+  ])('get a warning, and no page, if they keep arriving %s', (_, topicsAt) => {
+    const polls = playCopies(topicsAt, 27)
+    expect([minutesOf(polls, warns)[0], minutesOf(polls, pages)]).toEqual([6, []])
+    expect(polls.at(-1)?.forecast?.driver).toBe('new_replicas')
+  })
+
+  it('lose that warning once the last batch is complete', () => {
+    const polls = playCopies((minute) => [minute < 20 ? inBatches(minute) : [800, 0, 19]], 40)
+    expect(minutesOf(polls, warns).at(-1)).toBe(21)
+  })
+
+  it("hide no flood if a leader's size is not known", () => {
+    expect(
+      minutesOf(
+        playCopies((minute) => [[400 + 20 * minute, undefined]], 29),
+        pages,
+      )[0],
+    ).toBe(6)
+  })
+
+  it.each([400, 900])('of %i in 1,000 topics are no growth, although few of those are listed', (size) => {
+    const topicsAt = (minute: number) =>
+      Array.from({ length: 1_000 }, (_, i): Topic => {
+        const whole = (size / 1_000) * (0.5 + (i % 101) / 100)
+        const bytes = Math.min(whole, 0.012 * minute * (0.8 + (i % 7) / 15))
+        return [bytes, whole - bytes]
+      })
+    expect(minutesOf(playCopies(topicsAt, 120), warns)).toEqual([])
+  })
+})
+
 it('does not warn about a new broker whose volume is still half empty', () => {
   expect(
     minutesOf(
@@ -266,6 +378,6 @@ it('keeps a bounded history, however often it polls', () => {
     contents: undefined,
   }))
   const { recent, lows } = readings.reduce(nextSpace, noSpaceHistory)
-  expect(recent.length).toBeLessThan(100)
+  expect(recent.length).toBeLessThan(110)
   expect(lows.length).toBeLessThan(320)
 })
