@@ -164,8 +164,13 @@ describe('the series of a group', () => {
       { ...last, lag: [90, 50], lagSum: 140, ageS: 30 },
     ],
     [
-      'have a marked, partial sum if a lag has only had a wide range since the start',
+      'have the middle of the range if a lag has only had a wide range since the start',
       () => started(withRange(0, 400)),
+      { ...last, lag: [90, 200], lagSum: 290 },
+    ],
+    [
+      'have a marked, partial sum, and no lag of 0, until a lag has an upper bound',
+      () => started(withRange(0, Infinity)),
       { lag: [90], lagSum: 90, incomplete: 1, commitSum: 30, members: 3 },
     ],
     [
@@ -290,7 +295,9 @@ describe('the series of a group', () => {
 it('marks the right sum as incomplete while the rows of another group are held', () => {
   const ofA = poll([first, [20, 200]], { id: 'a' })
   const before = { ...ofA, knownIds: ['a'], commits: { ...ofA.commits, layout: { ...ofA.commits.layout, ids: ['a'] } } }
-  const text = exposition(polled(started(before), 10, healthy, { ...withRange(0, 400), knownIds: ['a', 'g'] }).state)
+  const text = exposition(
+    polled(started(before), 10, healthy, { ...withRange(0, Infinity), knownIds: ['a', 'g'] }).state,
+  )
   expect(Object.keys(series(text, 'kafka_consumergroup_lag_sum') ?? {})).toHaveLength(2)
   expect(Object.keys(series(text, 'kafka_ha_consumergroup_lag_sum_incomplete') ?? {})).toEqual([
     expect.stringContaining('consumergroup=g'),

@@ -1,7 +1,8 @@
 /**
  * The lag to export for a row whose commit and high watermark were read at different times (`LagRanges`). If the
  * readings determine the lag closely enough, that is the lag. Otherwise the last lag is held, with its age. A held lag
- * outside the range is known to be wrong, so it moves to the nearer bound.
+ * outside the range is known to be wrong, so it moves to the nearer bound. Without a last lag, the middle of the range
+ * is the best estimate. The lower bound would often be a false 0.
  */
 import { isCloseEnough, type Groups, type LagRanges } from '../../../model/facts/groups.ts'
 import type { Observed } from '../../../model/view.ts'
@@ -23,7 +24,7 @@ export function polledLagSeconds({ value: { groups, commits }, at }: Observed<Gr
   return Math.max(0, (readAt - (commits.writtenAt[row] ?? Number.NaN)) / 1_000)
 }
 
-/** `minSeconds` is the row's `polledLagSeconds`. A value is NaN if it is neither measured nor held. */
+/** `minSeconds` is the row's `polledLagSeconds`. A value is NaN if it has neither an upper bound nor a last value. */
 export function roughLag(
   ranges: LagRanges,
   row: number,
@@ -42,4 +43,7 @@ export function roughLag(
   return { lag, seconds, readAt: isHeld ? Math.min(readAt, last?.readAt ?? readAt) : readAt }
 }
 
-const within = (value = Number.NaN, min: number, max: number): number => Math.min(Math.max(value, min), max)
+function within(last = Number.NaN, min: number, max: number): number {
+  if (Number.isNaN(last)) return max === Infinity ? Number.NaN : Math.ceil((min + max) / 2)
+  return Math.min(Math.max(last, min), max)
+}
