@@ -562,6 +562,7 @@ groups:
 
   # The exporter fires this when a volume will fill within a day, or its free space is below both 1 GiB and 5 %.
   # Default wait: 5 min.
+  # The last part keeps the alert after a restart without a state file, until an exporter knows the trend again.
   - alert: KafkaDiskFullSoon
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (
@@ -569,6 +570,9 @@ groups:
       ) > 0
       unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (kafka_ha_alert_state{alertname="KafkaDiskFullSoon"} or last_over_time(kafka_ha_alert_state{alertname="KafkaDiskFullSoon"}[2m]) > 0) == 0
       unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) (last_over_time(kafka_ha_alert_planned{alertname="KafkaDiskFullSoon"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaDiskFullSoon"}[2m]) == 1)
+      or max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (last_over_time(kafka_ha_alert_firing{alertname="KafkaDiskFullSoon"}[8h])) > 0
+        and on (job, namespace, cluster, kafka_cluster, broker, log_dir) present_over_time(kafka_ha_log_dir_usable_bytes[30m])
+        unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) last_over_time(kafka_ha_alert_state{alertname="KafkaDiskFullSoon"}[8h]) == 0
     labels: *warning
     annotations:
       summary: A broker's disk will be full within a day.
@@ -592,7 +596,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter's status page says which certificates to renew.{{ end }}
       <<: *texts
 
-  # The exporter fires this when the log cleaner has given up a partition or died, or a growing replica has been far larger than its peers for an hour.
+  # The exporter fires this when the log cleaner has marked a partition uncleanable or died, or a growing replica has been far larger than its peers for an hour.
   # Default wait: 1 min.
   - alert: KafkaCompactionStopped
     expr: |-
@@ -811,8 +815,10 @@ groups:
   # Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
   # The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
   # the same cluster id, or before it had ever read a cluster id. The fourth leaves out a renamed job: the same address reports the
-  # same cluster id with other labels. The next two leave out a cluster that is scraped, and one that
-  # was removed from a fleet: the process that listed it last has been scraped since.
+  # same cluster id with other labels. The fifth does so for a new address: no target of the old job is down, and
+  # the id has since appeared with other labels. A clone with the same id, which has been there all along, does not count.
+  # The next two leave out a cluster that is scraped, and one that was removed from a fleet: the process that listed it
+  # last has been scraped since.
   # The first "or" adds a fleet's cluster for which Prometheus has no target.
   # The second adds a job with kafka-ha in its name whose targets have all been down for 6 hours, or from the start.
   - alert: KafkaHaNoExporter
@@ -830,6 +836,11 @@ groups:
           and on (job, namespace) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
         unless on (job, namespace, cluster, kafka_cluster, instance) (present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[2m]))
+      )
+      unless on (job, namespace, cluster, kafka_cluster) (
+        min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) + 120
+        < on (cluster_id) group_left () max by (cluster_id) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+        unless on (job, namespace) up == 0
       )
       unless on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
       unless on (job, namespace, kafka_cluster) (

@@ -14,7 +14,7 @@ import { Tape } from './tape.ts'
 const WITNESS_INTERVAL_MS = 1_000
 
 let tape: Tape | undefined
-/** The clock stands still during an input, so that one reading describes the input completely. */
+/** The clock does not advance during an input, so that one reading describes the input completely. */
 let heldAt: Instant | undefined
 let openRequest: number | undefined
 let requests = 0

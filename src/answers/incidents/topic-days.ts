@@ -93,7 +93,7 @@ export interface AvailabilityCounters {
 
 /**
  * The counters, which never decrease. Downtime is counted once it is confirmed. If it is refuted, the counter of observed
- * time has already counted it, and so stands still for as long.
+ * time has already counted it, and so does not advance for as long.
  */
 export function countersOf({ appearedAt, totals = noTotals }: TopicDays, soFar: ObservedSoFar): AvailabilityCounters {
   const observedMs = soFar.now - Math.max(soFar.atStart, appearedAt) - totals.unobservedMs

@@ -50,5 +50,5 @@ function adviceOf({ reason, file = '' }: CompactionStop): string {
     return `${read}, and remove its cause. Then restart the broker, once may-stop allows it.`
   if (reason === 'uncleanable')
     return `${read}. If a segment is damaged and another replica is healthy, make that one the leader, and reassign the damaged one away. For another cause, fix it and restart the broker, once may-stop allows it.`
-  return "Search that broker's log-cleaner.log and server.log for errors of kafka-log-cleaner-thread. The cleaner may have given up the partition, have died, or be busy with other partitions."
+  return "Search that broker's log-cleaner.log and server.log for errors of kafka-log-cleaner-thread. The cleaner may have marked the partition uncleanable, have died, or be busy with other partitions."
 }

@@ -33,7 +33,7 @@ export interface ClusterSummary extends Pick<Status, 'level' | 'summary' | 'advi
   readonly toleratedFailures?: number | undefined
 }
 
-/** The worst first. */
+/** The levels of a cluster, the most severe first. */
 export const levelOrder: readonly Status['level'][] = ['critical', 'warning', 'unknown', 'ok']
 
 /** `now` is Unix ms. */

@@ -134,6 +134,6 @@ export interface PlanOutcome {
 
 /** With `clusters:` in the configuration, and without --cluster. */
 export interface FleetCheckResult extends CheckVerdict {
-  /** The worst first. */
+  /** Each cluster's result, the most severe first. */
   readonly clusters: readonly CheckResult[]
 }

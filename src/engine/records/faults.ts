@@ -4,7 +4,10 @@
  */
 import type { Episode } from '../subjects/episodes/recurrence.ts'
 
-/** Worst first. `unknown` means that the exporter cannot determine the state. A `note` is information, and never alerts. */
+/**
+ * The severities of a fault, the highest first. `unknown` means that the exporter cannot determine the state. A `note` is
+ * information, and never alerts.
+ */
 export const severities = ['critical', 'unknown', 'warning', 'note'] as const
 
 export type Severity = (typeof severities)[number]

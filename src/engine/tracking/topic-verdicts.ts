@@ -16,7 +16,7 @@ import type { Row } from './faults/fault.ts'
 import { shownFaults, type ShownFault } from './faults/faults.ts'
 import { allKinds, faultKinds, type KindWith } from './faults/kinds.ts'
 
-/** Worst first. */
+/** The levels of a topic, the most severe first. */
 export const topicLevels = ['critical', 'warning', 'unknown', 'ok'] as const
 export type TopicLevel = (typeof topicLevels)[number]
 

@@ -210,7 +210,7 @@ const rows: Readonly<Record<AlertName, Row>> = {
     otherwise: 'An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.',
   },
   KafkaCompactionStopped: {
-    when: 'the log cleaner has given up a partition or died, or a growing replica has been far larger than its peers for an hour',
+    when: 'the log cleaner has marked a partition uncleanable or died, or a growing replica has been far larger than its peers for an hour',
     title: () => 'stopped compaction',
     standsAlone: true,
     otherwise: "Search the brokers' logs for errors of kafka-log-cleaner-thread.",

@@ -17,7 +17,7 @@ export function neededInSync({ minIsr, replicas }: Pick<Leadership, 'minIsr' | '
   return Math.min(minIsr, replicas.length)
 }
 
-/** Replicas that leave an ISR which ends up under min ISR stay eligible, because the high watermark stands still. */
+/** Replicas that leave an ISR which ends up under min ISR stay eligible, because the high watermark stalls. */
 export function changeIsr(partition: Leadership, isr: readonly number[], hasElr: boolean): void {
   const candidates = hasElr && isr.length < neededInSync(partition) ? [...partition.elr, ...partition.isr] : []
   partition.elr = candidates.filter((id) => !isr.includes(id))

@@ -206,7 +206,7 @@ function replicate(cluster: Cluster, partition: Partition, hasController: boolea
     const end = (logEnds[leader] ?? 0) + (isAppending ? recordsPerStep : 0)
     logEnds[leader] = end
     for (const id of replicas) if (id !== leader) follow(cluster, partition, id, end, hasController)
-    // From Kafka 3.7, the high watermark stands still under min ISR.
+    // From Kafka 3.7, the high watermark does not advance under min ISR.
     if (partition.isr.length >= neededInSync(partition))
       partition.highWatermark = partition.isr.reduce((min, id) => Math.min(min, logEnds[id] ?? 0), end)
   }

@@ -912,6 +912,9 @@ groups:
             ) > 0
             unless on (@cluster@, broker, log_dir) max by (@cluster@, broker, log_dir) (kafka_ha_alert_state{@selector,@alertname="KafkaDiskFullSoon"} or last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaDiskFullSoon"}[2m]) > 0) == 0
             unless on (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaDiskFullSoon"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskFullSoon"}[2m]) == 1)
+            or max by (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskFullSoon"}[8h])) > 0
+              and on (@cluster@, broker, log_dir) present_over_time(kafka_ha_log_dir_usable_bytes@{selector}@[30m])
+              unless on (@cluster@, broker, log_dir) last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaDiskFullSoon"}[8h]) == 0
           labels:
             severity: warning
             component: kafka
@@ -929,6 +932,9 @@ groups:
             max by (@cluster@, broker, log_dir) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaDiskFullSoon"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskFullSoon"}[5m])
             ) > 0
+            or max by (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskFullSoon"}[8h])) > 0
+              and on (@cluster@, broker, log_dir) present_over_time(kafka_ha_log_dir_usable_bytes@{selector}@[30m])
+              unless on (@cluster@, broker, log_dir) last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaDiskFullSoon"}[8h]) == 0
         - alert: KafkaCertificateExpiresSoon
           expr: |-
             max by (@cluster@) (
@@ -1247,6 +1253,11 @@ groups:
                 and on (@exporter@) present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster!=""}[2m])
               )
               unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
+            )
+            unless on (@cluster@) (
+              min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) + 120
+              < on (cluster_id) group_left () max by (cluster_id) (min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+              unless on (@exporter@) up@{selector}@ == 0
             )
             unless on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
             unless on (@target@) (

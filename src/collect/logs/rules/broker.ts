@@ -189,9 +189,10 @@ const background: RuleTable = {
     ['Log in <name:.{1,500}> marked stray and renamed to '],
     { by: [], withinMs: 60_000 },
   ),
-  kafka_partition_uncleanable: disk.major('The log cleaner gave up a partition, which now grows without compaction.', [
-    'Unexpected exception thrown when cleaning log … Marking its partition (<partition>) as uncleanable\n…',
-  ]),
+  kafka_partition_uncleanable: disk.major(
+    'The log cleaner marked a partition uncleanable, so it now grows without compaction.',
+    ['Unexpected exception thrown when cleaning log … Marking its partition (<partition>) as uncleanable\n…'],
+  ),
   kafka_cleaner_died: disk.major('A log cleaner thread died. If it was the only one, compaction has stopped.', [
     '[kafka-log-cleaner-thread-…] Error due to\n…',
   ]),

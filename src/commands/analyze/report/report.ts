@@ -31,7 +31,7 @@ interface AnalysisFindings {
 
 /** The findings plus the sentences that all formats share. */
 export interface AnalysisReport extends AnalysisFindings {
-  /** The worst first. */
+  /** The incidents in the logs, the most severe first. */
   readonly incidents: readonly LogIncident[]
   /** The chart of the whole period. A function, because only the HTML needs it. */
   readonly overview: () => Overview | undefined

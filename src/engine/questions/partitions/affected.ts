@@ -14,7 +14,7 @@ import { countedReplicas } from '../../subjects/partitions/reassignments.ts'
 import { isUnderReplicated } from '../../subjects/partitions/replication.ts'
 import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'
 
-/** Worst first. A partition counts under its worst fault only. */
+/** The faults of a partition, the most severe first. A partition counts under its worst fault only. */
 const faults = ['leaderless', 'unreachable_leader', 'under_min_isr', 'stalled', 'under_replicated'] as const
 
 export type PartitionFault = (typeof faults)[number]

@@ -14,7 +14,7 @@ export type Risk<Kinds extends RiskKind = RiskKind> = {
   }
 }[Kinds]
 
-/** Worst first. undefined without current metadata. */
+/** The risks that apply, the most severe first. undefined without current metadata. */
 export function risksOf(situation: Situation): readonly Risk[] | undefined {
   return areRisksKnown(situation) ? riskNames.flatMap((name) => detect(situation, name) ?? []) : undefined
 }

@@ -29,7 +29,7 @@ export type UnknownCause = 'stale' | 'canary' | 'leader' | 'follower' | 'min_isr
 /** `never_writable`: min.insync.replicas has always been above the replication factor. */
 export type PartitionState = PartitionFault | 'never_writable' | 'unknown' | 'ok'
 
-/** Worst first. */
+/** The states of a partition, the most severe first. */
 export const partitionStates: readonly PartitionState[] = [
   'leaderless',
   'unreachable_leader',

@@ -56,7 +56,7 @@ export function usesTopic({ usage }: Pick<GroupVerdict, 'usage'>, name: string):
   return usage.topics.some(({ topic }) => topic === name)
 }
 
-/** Worst first. undefined without current data on groups. */
+/** The groups that read the topic, the most severe diagnosis first. undefined without current data on groups. */
 export function groupsOfTopic(situation: Situation, name: string): readonly GroupVerdict[] | undefined {
   return judgeGroups(situation)?.filter((group) => usesTopic(group, name))
 }

@@ -1,4 +1,7 @@
-/** Reads from the followed logs what the log cleaner has given up, and the later starts. Kafka logs each failure once. */
+/**
+ * Reads from the followed logs which partitions the log cleaner has marked uncleanable, whether it has died, and the later
+ * starts. Kafka logs each failure once.
+ */
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { TopicPartition } from './replica-sizes.ts'

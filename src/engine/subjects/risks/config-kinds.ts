@@ -6,7 +6,7 @@ import type { ServiceTraits } from '../../../model/facts/service.ts'
 import type { QuorumKind } from '../quorum/quorum.ts'
 
 /**
- * Worst first.
+ * The severities of a risk, the highest first.
  * - `high`: one failure loses acknowledged records or stops clients, or retention deletes what clients need.
  * - `medium`: that takes several failures, or the failure of a rack.
  * - `low`: only future topics are affected, or only the load.

@@ -92,8 +92,9 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
 }
 
 /**
- * The warnings that still fire although their fault has just ended. They keep their consequences from beginning,
- * because a broker that is back needs a moment to rejoin the ISRs. That lasts at most `resolveAfterMs`.
+ * The warnings that still fire although their fault has just ended. While they do, the alerts that they inhibit
+ * must not begin to fire, because a broker that is back needs a moment to rejoin the ISRs. That lasts at most
+ * `resolveAfterMs`.
  */
 function justEndedCauses({ alerts }: Decisions): readonly Alert[] {
   return [...alerts.any, ...alerts.all].filter(

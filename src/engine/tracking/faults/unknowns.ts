@@ -55,7 +55,7 @@ function gapOf(
   return isFirstReading(situation) ? 'first_reading' : 'stale'
 }
 
-/** Worst first. */
+/** The faults that count as an outage, the most severe first. */
 const outages = [
   'cluster_unreachable',
   'leaderless',

@@ -3,7 +3,7 @@ import { riskReportOf, type RiskReport, type RiskStatus } from '../../../answers
 import type { WebDeps } from '../contract.ts'
 
 export interface RiskList extends Pick<RiskReport, 'forecasts' | 'moreForecasts' | 'checked' | 'unchecked'> {
-  /** Worst first. Absent without current metadata. */
+  /** The risks, the most severe first. Absent without current metadata. */
   readonly risks:
     readonly Pick<RiskStatus, 'risk' | 'severity' | 'scope' | 'names' | 'title' | 'effect' | 'fix'>[] | undefined
   /** The fixes of all risks, in a safe order. Each risk's `fix` refers to them by number, from 1. */
