@@ -3,6 +3,7 @@
  * supervisor can begin one start after another, and each election in the quorum restarts the timeout of a dead broker's
  * session.
  */
+import { watchedSince } from '../../engine/questions/freshness.ts'
 import { quorumBackAt } from '../../engine/questions/quorum/proof.ts'
 import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -58,7 +59,7 @@ export function overdueWait(
  * begins again at the exporter's start, because the server may have run while no exporter watched.
  */
 function waitingSince(situation: Situation, { kind, targets, notBefore }: Step): number {
-  const countedFrom = notBefore === undefined ? -Infinity : situation.history.startedAt
+  const countedFrom = notBefore === undefined ? -Infinity : watchedSince(situation)
   const began = faultsOf(situation, outages).flatMap(({ holds, since }) => (holds === true ? (since ?? []) : []))
   const lifecycles = kind === 'topic' ? [] : targets.flatMap(({ id }) => lifecycleOf(situation, kind, id) ?? [])
   const changes = lifecycles.flatMap((lifecycle) =>

@@ -12,3 +12,6 @@ export function hasFreshData({ view }: Situation, source: FactName): boolean {
 export function isClusterSeen({ judgement, history }: Situation): boolean {
   return judgement.reachable === true && !lacksCredentials(history.liveness)
 }
+
+/** `mono` ms from which this process has watched the cluster. */
+export const watchedSince = ({ history }: Situation): number => history.startedAt

@@ -3,7 +3,6 @@
  * the result of another, so they do not depend on how a ruler stores, labels or delays its own series.
  */
 import { fixedCautionOf } from '../../answers/advice/alert-cautions.ts'
-import { minDayHistoryMs } from '../../engine/subjects/disks/forecast.ts'
 import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
 import {
   alertingKinds,
@@ -80,9 +79,8 @@ function planned(name: AlertName): string {
 }
 
 const ofDisk = `(${identityOf('KafkaDiskFullSoon')})`
-/** Longer than a new exporter needs to forecast a day. */
-const beforeRestart = (family: string): string =>
-  `last_over_time(${family}{alertname="KafkaDiskFullSoon"}[${minDayHistoryMs / 3_600_000 + 2}h])`
+/** Looks back for longer than the 6 to 7 hours that a new exporter needs to forecast a day. */
+const beforeRestart = (family: string): string => `last_over_time(${family}{alertname="KafkaDiskFullSoon"}[8h])`
 
 /** What an exporter cannot decide. `comments` explains each part. */
 const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
