@@ -19,10 +19,10 @@ import { invisibleIn, type Invalid } from '../values/invalid.ts'
 
 const maxDepth = 50
 /**
- * How often an anchor may be expanded, also through other aliases: fifty times for each cluster of the largest fleet.
- * Without a limit, a few aliases can expand a small file enormously.
+ * How often an anchor may be expanded. Nested aliases multiply, so this lets each of a fleet's 200 clusters refer to a
+ * list with 2,000 aliases. Without a limit, a few aliases can expand a small file enormously.
  */
-const maxAliasCount = 10_000
+const maxAliasCount = 400_000
 
 /** Messages for the parser's error codes. The parser's own messages quote the line, which may contain a password. */
 const reasons: Readonly<Record<string, string>> = {
