@@ -2,6 +2,7 @@
  * The source `topology`: the metadata of all topics. While the probes show that all brokers agree, it queries one
  * broker. While they disagree, it queries all of them and merges the responses (merge-metadata.ts).
  */
+import type { ApiVersions } from '../kafka/api.ts'
 import type { Gate } from '../kafka/gate/gate.ts'
 import { metadataCall } from '../kafka/metadata.ts'
 import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
@@ -15,7 +16,7 @@ import {
   type TargetState,
 } from '../../model/facts/liveness.ts'
 import { responseDeadlineMs, slowResponseMs, stretchedDeadlineMs } from '../../model/facts/response-times.ts'
-import { failed, type Result } from '../../model/helpers/result.ts'
+import { failed, success, type Result } from '../../model/helpers/result.ts'
 import { hugePartitions, paceForSize } from '../../model/sources.ts'
 import { mapRows, sameLayout, type ClusterMetadata, type Topology } from '../../model/facts/topology.ts'
 import type { View } from '../../model/view.ts'
@@ -75,10 +76,11 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
   readonly #capacityShare = this.setup.capacityShare ?? singleCluster
   /** When the cluster was last found too large. Undefined while it fits. */
   #refusedAt: number | undefined
+  #runningNetworkTests = 0
 
   constructor(setup: TopologySetup) {
     super(setup)
-    this.pool.gates.requestAllTopics = (text) => void this.#request(text, 'all')
+    this.pool.gates.requestAllTopics = (text) => this.#testNetwork(text)
   }
 
   async observe({ view, signal }: Poll): Promise<Topology | undefined> {
@@ -267,6 +269,23 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     }
     // A broker that has just started lists no brokers and no topics.
     return answer.value.brokers.length === 0 ? failed('protocol', 'its metadata lists no brokers yet') : answer
+  }
+
+  /**
+   * See `Gates.requestAllTopics`. Only the response's arrival matters, so it is not decoded. All brokers need a test at
+   * once if a NAT forgets its connections, so the limit for a huge cluster's polls applies.
+   */
+  #testNetwork(text: string): boolean {
+    if (this.#refusedAt !== undefined || this.#runningNetworkTests >= maxAskedInHugeCluster) return false
+    const undecoded = (versions: ApiVersions) => {
+      const call = metadataCall(versions, 'all')
+      return call && { ...call, decode: () => success(undefined) }
+    }
+    this.#runningNetworkTests++
+    void this.pool
+      .request(parseAddressText(text), undecoded, this.pace.deadlineMs - requestMarginMs)
+      .finally(() => this.#runningNetworkTests--)
+    return true
   }
 
   async #findHiddenTopics(topology: Topology, view: View, startedAt: number): Promise<void> {

@@ -38,7 +38,7 @@ export interface GateSetup {
   readonly zookeeperRecoveredAt: () => number
   /** The last recovery of each broker's lane for Metadata. */
   readonly metadataRecoveries: () => readonly Recovery[]
-  /** Requests all topics from this broker. Returns false if no source can do that. See `isNetworkTestDue`. */
+  /** Requests all topics from this broker. Returns false if that is not possible now. See `isNetworkTestDue`. */
   readonly testNetwork: () => boolean
   /** See `GateState.isMetadataPending`. */
   readonly isMetadataPending: () => boolean
@@ -312,10 +312,10 @@ export class Gate {
   #reviewTakenLanes(): void {
     const { symptoms } = this.#state
     if (symptoms !== undefined && hasSymptom(symptoms)) this.#state.symptomAt = this.#now
-    if (isNetworkTestDue(this.#state, this.#now)) {
+    if (isNetworkTestDue(this.#state, this.#now) && this.#setup.testNetwork()) {
       this.#state.networkTestedAt = this.#now
       // The repeats wait for the next review, so that they leave a request handler to the test.
-      if (this.#setup.testNetwork()) return
+      return
     }
     for (const lane of this.#takenLanes) {
       const { action } = this.#decide(lane)

@@ -40,10 +40,10 @@ export interface GatesSetup {
 export class Gates {
   readonly sizes: ResponseSizes
   /**
-   * Requests all topics from the broker at this address, to test the network. The source `topology` sets it, because
-   * that source knows how large a response may be.
+   * Requests all topics from the broker at this address, to test the network. Returns false if the test has to wait.
+   * The source `topology` sets it, because that source knows how large a response may be.
    */
-  requestAllTopics: ((address: string) => void) | undefined
+  requestAllTopics: ((address: string) => boolean) | undefined
   readonly #gates = new Map<string, Gate>()
   readonly #clock: Clock
   readonly #stalledMs: () => number
@@ -85,10 +85,7 @@ export class Gates {
         zookeeperRecoveredAt: () =>
           Math.max(...[...this.#gates.values()].map((each) => each.lane('zookeeper').recoveredAt)),
         metadataRecoveries: () => [...this.#gates.values()].flatMap((each) => each.lane('metadata').lastRecovery ?? []),
-        testNetwork: () => {
-          this.requestAllTopics?.(text)
-          return this.requestAllTopics !== undefined
-        },
+        testNetwork: () => this.requestAllTopics?.(text) ?? false,
         isMetadataPending: () =>
           [...this.#gates.values()].some((each) => !this.#unprobed.has(each) && each.isMetadataPending),
         isOneShot: this.#isOneShot,

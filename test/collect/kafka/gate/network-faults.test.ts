@@ -26,7 +26,10 @@ async function scene() {
     waiting.delete(key)
   }
   const seconds = () => performance.now() / 1_000
-  cluster.gates.requestAllTopics = (text) => void send(text === first.text ? first : second, 'Metadata')
+  cluster.gates.requestAllTopics = (text) => {
+    void send(text === first.text ? first : second, 'Metadata')
+    return true
+  }
   await cluster.pass(60)
 
   async function poll(forSeconds: number, apis: readonly ApiName[]) {
