@@ -86,9 +86,10 @@ export const tlsAlert = sends(Buffer.from('15030300020246', 'hex'))
 
 /** Announces a frame of `size` bytes, and sends only its first few bytes. */
 export function announces(size: number): Behaviour {
-  return ({ socket }) => {
+  return ({ socket, correctResponse }) => {
     const bytes = Buffer.alloc(32)
     bytes.writeInt32BE(size)
+    correctResponse.copy(bytes, 4, 4, 8)
     socket.write(bytes)
   }
 }

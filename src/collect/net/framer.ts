@@ -28,6 +28,11 @@ export interface FrameBudget {
 export class Framer {
   limit: number
   budget: FrameBudget | undefined
+  /**
+   * The announced size of a frame that was refused, and the four bytes after it. In a response they are the request's
+   * id, which distinguishes a response that is too large from stray bytes.
+   */
+  refused: { readonly id: number; readonly bytes: number } | undefined
   /** The bytes that the current frame has taken from `budget`. */
   #reservedBytes = 0
   readonly #peer: string
@@ -63,8 +68,10 @@ export class Framer {
           size < 4 || size > this.limit
             ? invalidSize(whole, this.limit, this.#peer, this.#hasReceivedFrame ? undefined : 'no_kafka')
             : this.#reserve(size)
-        if (refusal?.ok === false)
-          return this.#hasReceivedFrame ? { ok: false, failure: { ...refusal.failure, frameBytes: size } } : refusal
+        if (refusal?.ok === false) {
+          if (rest.length >= 4) this.refused = { id: rest.readInt32BE(0), bytes: size }
+          return refusal
+        }
         this.#size = size
       } else {
         frames.push(whole)

@@ -135,7 +135,13 @@ export abstract class RequestConnection {
     if (this.closure !== undefined) return
     this.receivedAt = performance.now()
     const frames = this.framer.push(chunk)
-    if (!frames.ok) this.close(frames.failure)
+    if (!frames.ok) this.close(this.#withFrameSize(frames.failure))
     else for (const frame of frames.value) if (!this.closed) this.onFrame(frame)
+  }
+
+  /** Adds the size of the frame that the framer has refused, if that frame is the response to a request. */
+  #withFrameSize(failure: Failure): Failure {
+    const { refused } = this.framer
+    return refused !== undefined && this.pending.has(refused.id) ? { ...failure, frameBytes: refused.bytes } : failure
   }
 }
