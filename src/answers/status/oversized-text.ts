@@ -13,8 +13,9 @@ const sentences: Readonly<Record<OversizedBrokers['lists'], Readonly<Record<'wha
     },
     groups: {
       what: 'consumer groups',
-      unknown: 'The lag of those groups is not known.',
-      advice: 'Look for an application that uses a new group id for each run, and delete its old groups.',
+      unknown: 'The lag of groups that it has not listed before is not known.',
+      advice:
+        'Look for an application that uses a new group id for each run, and delete its old groups. Then restart the exporter, so that it requests the list again.',
     },
   }
 

@@ -84,6 +84,9 @@ const emptyGroup: Description = { state: undefined, members: 0 }
 /** Group id -> the group's state and members. */
 type Descriptions = ReadonlyMap<string, Description>
 
+/** Group id -> the response that holds the group's committed offsets. */
+type CommitsByGroup = ReadonlyMap<string, Pick<GroupCommits, 'response' | 'index'>>
+
 interface Listed {
   readonly id: string
   readonly type: GroupType
@@ -115,6 +118,8 @@ export interface CoordinatorReport
 interface CoordinatorPoll {
   /** The groups that this broker should coordinate, because it leads their partition of `__consumer_offsets`. */
   readonly expected: readonly string[]
+  /** The last poll's groups that this broker should coordinate. They stand in for its list while ListGroups is paused. */
+  readonly lastGroups: () => readonly Group[]
   readonly keepsUnlisted: boolean
   readonly knownEnds: KnownEnds
   /** Reads newer high watermarks right before the commits are requested. Set only for a slow coordinator. */
@@ -186,12 +191,13 @@ export class Coordinator {
   }
 
   /** Polls of one coordinator must not overlap. */
-  async poll({ expected, keepsUnlisted, knownEnds, readEnds }: CoordinatorPoll): Promise<CoordinatorReport> {
+  async poll(poll: CoordinatorPoll): Promise<CoordinatorReport> {
+    const { knownEnds, readEnds } = poll
     const { clock } = this.#setup
     const startedAt = clock()
     let endsBefore = knownEnds
     const beforeFetch = readEnds && (async () => void (endsBefore = await readEnds()))
-    const hasResponded = await this.#read(expected, keepsUnlisted, beforeFetch)
+    const hasResponded = await this.#read(poll, beforeFetch)
     this.#lastPollMs = clock().mono - startedAt.mono
     const { broker, groups, deleted, notCoordinated, loading, hasListedAll } = this
     const reading = { askedAt: startedAt.wall, fetchedAt: this.#fetchedAt, answeredAt: clock().mono, endsBefore }
@@ -199,8 +205,7 @@ export class Coordinator {
   }
 
   async #read(
-    expected: readonly string[],
-    keepsUnlisted: boolean,
+    { expected, lastGroups, keepsUnlisted }: CoordinatorPoll,
     beforeFetch?: () => Promise<void>,
   ): Promise<boolean> {
     this.groups = []
@@ -214,6 +219,12 @@ export class Coordinator {
     const answer = await this.#pool.request(this.broker.address, call, this.#budget.requestMs, 'optional')
     // A server that does not offer ListGroups has no groups to show. That is no fault, so its list counts as complete.
     this.hasListedAll ||= answer === notOffered
+    if (!answer.ok && this.#pool.gates.sizes.isPaused(this.broker.text, 'ListGroups'))
+      return this.#readWithoutList(
+        lastGroups().filter(({ id }) => this.#setup.wantsGroup(id)),
+        canBatch,
+        beforeFetch,
+      )
     if (!answer.ok) return answer === notOffered
     const { errorCode, groups } = answer.value
     // While the broker loads an offsets partition, it may omit that partition's groups, or all groups.
@@ -239,7 +250,38 @@ export class Coordinator {
     const [commits] = await Promise.all([this.#fetchCommits(missing, canBatch, described), described])
     const gone = new Set<Listed>(idle.filter(({ id }) => hasNoCommits(commits.get(id))))
     if (gone.size > 0) this.#listed = this.#listed.filter((group) => !gone.has(group))
-    this.groups = this.#listed.map(({ id, type, protocolType, state }) => {
+    this.groups = this.#withCommits(this.#listed, commits)
+    return true
+  }
+
+  /**
+   * Reads the groups that are already known, while ListGroups is paused because its response was too large. The other
+   * requests are bounded. A group without commits is left out, because it may have been deleted or have moved.
+   */
+  async #readWithoutList(
+    lastGroups: readonly Group[],
+    canBatch: boolean,
+    beforeFetch?: () => Promise<void>,
+  ): Promise<boolean> {
+    const known = new Map([...this.#listed, ...lastGroups].map((group) => [group.id, group]))
+    // The listed states are outdated, so the states come from the descriptions.
+    this.#listed = [...known.values()].map(({ id, type, protocolType = '' }) => ({
+      id,
+      type,
+      protocolType,
+      state: undefined,
+    }))
+    this.hasListedAll = false
+    await beforeFetch?.()
+    const described = this.#describe()
+    const [commits] = await Promise.all([this.#fetchCommits(new Set(), canBatch, described), described])
+    const present = this.#listed.filter(({ id }) => !hasNoCommits(commits.get(id)))
+    this.groups = this.#withCommits(present, commits)
+    return commits.size > 0 || this.loading.size > 0
+  }
+
+  #withCommits(listed: readonly Listed[], commits: CommitsByGroup): readonly GroupCommits[] {
+    return listed.map(({ id, type, protocolType, state }) => {
       const known = isEmptyState(state) ? emptyGroup : (this.#described.get(id) ?? unknown)
       const { members, assignment, memberList, membersJson } = known
       return {
@@ -258,7 +300,6 @@ export class Coordinator {
         index: commits.get(id)?.index ?? -1,
       }
     })
-    return true
   }
 
   #followClock(): Instant {
@@ -280,7 +321,7 @@ export class Coordinator {
     missing: ReadonlySet<string>,
     canBatch: boolean,
     described: Promise<void>,
-  ): Promise<ReadonlyMap<string, Pick<GroupCommits, 'response' | 'index'>>> {
+  ): Promise<CommitsByGroup> {
     const { mono, wall } = this.#followClock()
     this.#fetchedAt = mono
     for (const [id, until] of this.#deniedUntil) if (until <= mono) this.#deniedUntil.delete(id)

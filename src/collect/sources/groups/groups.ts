@@ -89,6 +89,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const { fresh, repeated } = await this.#polls.poll(coordinators, (coordinator) =>
       coordinator.poll({
         expected: expected.get(coordinator.broker.id) ?? [],
+        lastGroups: () => view.groups?.value.groups.filter(({ id }) => leaderOf(id) === coordinator.broker.id) ?? [],
         keepsUnlisted,
         knownEnds: start.knownEnds,
         readEnds: this.#lags.endsReaderFor(coordinator.broker, start, this.#layout),
