@@ -113,8 +113,9 @@ const sparedAfterMs = 3_000
 /** A large response that is still arriving holds back the repeat for this long. A response may also trickle without end. */
 const maxArrivalMs = 60_000
 /**
- * A recovery explains an unanswered request if the recovered one was lost before it, or at most this long after it. A
- * later loss is another fault, and must not cost a blocked broker a further thread.
+ * How long after an unanswered request was sent a lost request still counts as part of the same network fault. The
+ * recovery from such a loss allows another repeat of the unanswered request. A later loss is another fault, and must
+ * not cost a blocked broker a further thread.
  */
 const sameFaultMs = 60_000
 /** The lanes whose requests take a partition's lock and can be repeated. */

@@ -11,7 +11,10 @@ import { outcomeOfClose, type Sender } from './lane-connection.ts'
 import type { Attempt } from './schedule.ts'
 
 export interface Repeat extends Attempt {
-  /** A renewal replaces the expired copies of a Metadata request. It counts as the request, and not as a further copy. */
+  /**
+   * Whether this is a renewal, which replaces the expired copies of a Metadata request. A renewal takes the original
+   * request's place in the count of held request handlers, so it does not add to that count.
+   */
   readonly isRenewal: boolean
 }
 

@@ -129,8 +129,10 @@ function withLaterEnd(row: Row, ends: HighWatermarks, now: number): Range | unde
   const apartMs = at(ends.observedAt, partition) - reading.fetchedAt
   if (apartMs <= slowResponseMs) return undefined
   const range = between(Math.min(min, lag), { lag, readAt: reading.fetchedAt, apartMs }, now - reading.fetchedAt)
-  // If the commit has not moved since the previous poll, the lower bound was the exact lag at some time since then.
-  const wasExact = unmovedSince !== undefined && min > 0 && min >= (last?.max ?? Infinity) && min <= lag
+  // While a commit does not move, the lag only grows. So the lag has passed through every value between the previous
+  // poll's upper bound and this poll's. A lower bound in that span was therefore the exact lag at some moment.
+  const isInSpan = min >= (last?.max ?? Infinity) && min <= lag
+  const wasExact = unmovedSince !== undefined && min > 0 && isInSpan
   return wasExact && Number.isNaN(range.measured) ? { ...range, measured: min, readAt: unmovedSince } : range
 }
 
@@ -155,8 +157,8 @@ function exactly(lag: number, readAt: number, ageMarginMs: number): Range {
 }
 
 /**
- * A negative upper bound is a commit beyond the log end. Otherwise an upper bound below the lower bound is the older of
- * the two, and the lag has grown since.
+ * The range between two bounds. If the lag has grown since the upper bound was read, a positive lower bound can exceed
+ * it, and then replaces it. Without such a lower bound, a negative upper bound stays: the commit is beyond the log end.
  */
 function between(lower: number, upper: UpperBound, ageMarginMs: number): Range {
   const max = lower > 0 ? Math.max(lower, upper.lag) : upper.lag
