@@ -111,6 +111,7 @@ describe('amtool', () => {
     ['alertname=KafkaBrokerDown component=kafka severity=warning', 'default'],
     ['alertname=KafkaRecordsTruncated component=kafka severity=critical', 'default'],
     ['alertname=KafkaConsumerGroupBehind component=kafka severity=critical consumergroup=g', 'default'],
+    ['alertname=KafkaTopicSilent component=kafka severity=critical topic=t', 'default'],
     ['alertname=KafkaHaNoExporter component=exporter severity=critical', 'default'],
     ['alertname=DiskFull component=kafka severity=critical', 'default'],
   ])("with the manual's route for outages, %s goes to %s", (labels, receiver) => {
