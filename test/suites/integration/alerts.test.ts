@@ -70,6 +70,7 @@ describe('brokers 1 and 2 stopped, with the shipped rules and routes', () => {
     const description = firedAlert('KafkaPartitionsLeaderless')?.description
     expect(description).toContain('kafka-ha')
     expect(description).toContain('Partition test-topic-2 has no leader.')
-    expect(description).toMatch(/To do: .*start broker 2 first, then broker 1\b.*Keep the disks of brokers 1 and 2/i)
+    // Broker 1 had left the ISR, so only broker 2 has a last copy.
+    expect(description).toMatch(/To do: .*start broker 2 first, then broker 1\b.*Keep broker 2's disk/i)
   })
 })
