@@ -1,4 +1,4 @@
-/** Creates topics and produces records with kafkajs. */
+/** Creates topics, produces records and commits offsets with kafkajs. */
 import { Kafka, logLevel, Partitioners, type Admin } from 'kafkajs'
 import { fetchMetadata } from '../drills/kafka.ts'
 import type { NewTopic } from '../types.ts'
@@ -115,4 +115,19 @@ export async function produce(
   } finally {
     await producer.disconnect()
   }
+}
+
+/**
+ * Commits an offset for each partition from 0 on. Waits for the group's coordinator: on a new cluster it can load for
+ * longer than kafkajs retries this call, whatever the client's settings are.
+ */
+export async function commitOffsets(
+  bootstrap: readonly string[],
+  groupId: string,
+  topic: string,
+  offsets: readonly number[],
+): Promise<void> {
+  const partitions = offsets.map((offset, partition) => ({ partition, offset: String(offset) }))
+  const commit = () => withAdmin(bootstrap, 'commit', (admin) => admin.setOffsets({ groupId, topic, partitions }))
+  await waitUntil(`a commit of group ${groupId}`, () => commit().then(() => true), 3 * DEADLINE_MS)
 }

@@ -1,5 +1,5 @@
 /** A real cluster with the whole alerting chain: two exporters, Prometheus, Alertmanager and a webhook receiver. */
-import { Kafka, logLevel } from 'kafkajs'
+import { commitOffsets } from '../clients/client.ts'
 import { startExporter } from '../demo/exporter.ts'
 import { beginPreferred, drillCluster, type Kind } from '../drills/cluster.ts'
 import { BUILT, type Exporter } from '../exporter/exporter.ts'
@@ -42,7 +42,7 @@ export async function startSite(kind: Kind, everyS: number): Promise<Site> {
     const cluster = await drillCluster(kind)
     undos.push(() => cluster.destroy())
     await cluster.createTopic(ORDERS)
-    await commitOffsets(cluster)
+    await Promise.all(GROUPS.map((group) => commitOffsets(cluster.bootstrap, group, ORDERS.name, [0])))
     await beginPreferred(cluster)
 
     const webhook = await startWebhook()
@@ -79,16 +79,5 @@ export async function startSite(kind: Kind, everyS: number): Promise<Site> {
   } catch (error) {
     await destroy()
     throw error
-  }
-}
-
-async function commitOffsets(cluster: Cluster): Promise<void> {
-  const admin = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING }).admin()
-  await admin.connect()
-  try {
-    const partitions = [{ partition: 0, offset: '0' }]
-    await Promise.all(GROUPS.map((groupId) => admin.setOffsets({ groupId, topic: ORDERS.name, partitions })))
-  } finally {
-    await admin.disconnect()
   }
 }

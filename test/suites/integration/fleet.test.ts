@@ -6,11 +6,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { dashboards } from '../../../dashboards/all.ts'
 import type { IncidentListJson } from '../../../src/outputs/report/json.ts'
+import { commitOffsets } from '../../../testbed/clients/client.ts'
 import { startCluster } from '../../../testbed/cluster.ts'
 import { Writers } from '../../../testbed/drills/writers.ts'
 import { startMonitoring, type Monitoring } from '../../../testbed/monitoring/monitoring.ts'
@@ -44,17 +44,7 @@ async function startSmallCluster(mode: Cluster['mode'], nodes: number): Promise<
   const cluster = await startCluster(options)
   undos.push(() => cluster.destroy())
   await cluster.createTopic({ name: 'orders', replicaAssignment: '1' })
-  const admin = new Kafka({
-    brokers: [...cluster.bootstrap],
-    logLevel: logLevel.NOTHING,
-    retry: { retries: 10 },
-  }).admin()
-  await admin.connect()
-  try {
-    await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '0' }] })
-  } finally {
-    await admin.disconnect()
-  }
+  await commitOffsets(cluster.bootstrap, 'billing', 'orders', [0])
   return cluster
 }
 

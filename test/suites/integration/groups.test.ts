@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { offsetsPartitionOf, offsetsTopic } from '../../../src/model/facts/groups.ts'
+import { commitOffsets } from '../../../testbed/clients/client.ts'
 import { startCluster } from '../../../testbed/cluster.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
@@ -35,14 +36,6 @@ describe.each([
     await cluster.destroy()
   })
 
-  async function commit(groupId: string, offsets: readonly number[]): Promise<void> {
-    const admin = client.admin()
-    await admin.connect()
-    const partitions = offsets.map((offset, partition) => ({ partition, offset: String(offset) }))
-    await admin.setOffsets({ groupId, topic, partitions })
-    await admin.disconnect()
-  }
-
   /** Partition -> value, for one group. */
   async function shown(family: string, group: string): Promise<Record<string, number>> {
     const lead = `consumergroup=${group},topic=${topic},partition=`
@@ -53,7 +46,7 @@ describe.each([
   }
 
   it('have the offsets and the lag that kafka-consumer-groups prints', async () => {
-    await commit('batch', [5, 7])
+    await commitOffsets(cluster.bootstrap, 'batch', topic, [5, 7])
     await vi.waitFor(
       async () => expect(await shown('kafka_consumergroup_lag', 'batch')).toEqual({ 0: 15, 1: 0 }),
       patiently,

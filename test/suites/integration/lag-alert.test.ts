@@ -5,10 +5,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { holdMs } from '../../../src/engine/subjects/held/age.ts'
 import { offsetsTopic } from '../../../src/model/facts/groups.ts'
+import { commitOffsets } from '../../../testbed/clients/client.ts'
 import { startCluster } from '../../../testbed/cluster.ts'
 import { Exporter } from '../../../testbed/exporter/exporter.ts'
 import { series } from '../../../testbed/scenes/exposition.ts'
@@ -125,11 +125,7 @@ beforeAll(async () => {
   // Partition 0 goes offline without brokers 1 and 2.
   await cluster.createTopic({ name: topic, replicaAssignment: '1:2,2:3,3:1' })
   for (const [partition, count] of ends.entries()) await cluster.produce(topic, partition, count)
-  const admin = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING }).admin()
-  await admin.connect()
-  const partitions = commits.map((offset, partition) => ({ partition, offset: String(offset) }))
-  await admin.setOffsets({ groupId: group, topic, partitions })
-  await admin.disconnect()
+  await commitOffsets(cluster.bootstrap, group, topic, commits)
 
   const exporter = await startExporter([`--kafka.server=${cluster.bootstrap.join()}`])
   undos.push(() => exporter.stop())
