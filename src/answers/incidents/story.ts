@@ -141,7 +141,20 @@ function withEachHostOnce(causes: readonly IncidentCause[]): readonly IncidentCa
     else if (mention === undefined) reported.push(cause)
     else reported[reported.indexOf(mention)] = { ...mention, servers: [...mention.servers, ...servers] }
   }
-  return reported
+  return withHostRepeatsJoined(reported)
+}
+
+/** Consecutive failures of the same hosts, as with a link that flaps, share one clause. */
+function withHostRepeatsJoined(causes: readonly IncidentCause[]): readonly IncidentCause[] {
+  const runs: { readonly first: IncidentCause; times: number }[] = []
+  for (const cause of causes) {
+    const run = runs.at(-1)
+    if (cause.hosts !== undefined && run?.first.text === cause.text) run.times++
+    else runs.push({ first: cause, times: 1 })
+  }
+  return runs.map(({ first, times }) =>
+    times === 1 ? first : { ...first, text: `${first.text} ${times} times`, isRepeated: true },
+  )
 }
 
 /** Merges the spans into an ascending list without overlap. */

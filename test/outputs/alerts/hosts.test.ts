@@ -60,3 +60,12 @@ it('the report names each host once, and keeps a cause for each server', () => {
   )
   expect(causes).toHaveLength(4)
 })
+
+it('the report counts the failures of a host whose link flaps', () => {
+  const how = { cause: 'unreachable', hasEnded: false, lostHost: 'kafka2' } as const
+  const losses = [0, 20, 40].flatMap((at) => [
+    crash(2, at, at + 6, how),
+    crash(2, at + 3, at + 6, { ...how, kind: 'zookeeper' }),
+  ])
+  expect(told([noWrites(0, 46)], { losses }).title).toBe('Host kafka2 became unreachable 3 times')
+})
