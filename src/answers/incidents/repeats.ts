@@ -6,6 +6,7 @@
  */
 import { wallOf } from '../../model/time/instant.ts'
 import { repeatWithinMs } from '../../engine/subjects/episodes/recurrence.ts'
+import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { recurringStallsOf, unstableServers } from '../../engine/tracking/faults/unstable.ts'
 import { diagnose } from './causes.ts'
@@ -36,9 +37,16 @@ function faultyServersOf(record: RecordFacts): readonly string[] {
     .flatMap(({ servers }) => servers.map(serverKey))
 }
 
+/**
+ * Whether a finished record ends with a server that is still down or degraded. The recorder cuts off an old incident like
+ * that if another failure begins. The next record lists the same fault, so joining the two would count it twice.
+ */
+const isCutOff = ({ losses, degraded }: RecordFacts): boolean =>
+  losses.some(isStillDown) || degraded.some(({ until }) => until === undefined)
+
 /** Whether a fault that begins at `at` may still continue this record. */
 export function awaitsRepeat(record: RecordFacts, at: number): boolean {
-  return Math.abs(at - (record.until ?? at)) < repeatWithinMs && faultyServersOf(record).length > 0
+  return Math.abs(at - (record.until ?? at)) < repeatWithinMs && !isCutOff(record) && faultyServersOf(record).length > 0
 }
 
 /**
@@ -51,7 +59,8 @@ export function continuedRecords(
   unstableFrom = Infinity,
 ): readonly IncidentRecord[] {
   if (current.test !== undefined) return []
-  const isApart = ({ from, until = from, test }: IncidentRecord): boolean => until > current.from || test !== undefined
+  const isApart = (record: IncidentRecord): boolean =>
+    (record.until ?? record.from) > current.from || record.test !== undefined || isCutOff(record)
   const joinable = finished.slice(finished.findLastIndex(isApart) + 1)
   const faulty = new Set(faultyServersOf(current))
   const first = joinable.findIndex(

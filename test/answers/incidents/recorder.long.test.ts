@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { unwritableSecondsOf } from '../../../src/engine/tracking/ledger/ledger.ts'
 import { describeIncident } from '../../../src/answers/incidents/describe.ts'
 import { IncidentRecorder, retentionMs } from '../../../src/answers/incidents/recorder.ts'
+import { continuedRecords } from '../../../src/answers/incidents/repeats.ts'
 import { maxIncidentRecords } from '../../../src/model/records/incident-ids.ts'
 import type { Incident } from '../../../src/model/records/incident.ts'
 import { takeTurn } from '../../../src/answers/turns/turns.ts'
@@ -233,6 +234,19 @@ describe('what is one incident', () => {
       'The ZooKeeper quorum was lost',
       'The ZooKeeper quorum is back',
     ])
+  })
+
+  it.each([
+    ['continues an incident from which a degraded broker had recovered', true, 1],
+    ['does not continue one that was cut off while the broker was degraded', false, 0],
+  ])('%s', (_, hasRecovered, count) => {
+    const [record] = crash(watchedCluster(), 2).pass(130).log.recorder.finished
+    if (record === undefined) throw new Error('no incident')
+    const [from, until] = [record.from, record.from + 60_000]
+    const period = { id: '3', reason: 'not_writing', from } as const
+    const earlier = { ...record, until, losses: [], degraded: [hasRecovered ? { ...period, until } : period] }
+    const current = { ...record, from: until, until: undefined, losses: [], degraded: [{ ...period, from: until }] }
+    expect(continuedRecords([earlier], current)).toHaveLength(count)
   })
 
   it('includes a degraded broker', () => {
