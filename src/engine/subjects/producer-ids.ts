@@ -26,7 +26,7 @@ const maxCrowded = 3
 const idExpiryMs = 86_400_000
 
 interface Sample {
-  /** `mono` ms. */
+  /** `mono` ms, rounded down to `sampleIntervalMs`, so that it does not depend on which fact arrived first. */
   readonly at: number
   /** The ids in all blocks that were taken since the exporter's first reading. */
   readonly taken: number
@@ -95,7 +95,8 @@ export function nextProducerIds(
   const started = brokers[0] === brokers[1] ? 0 : countStarts(...brokers)
   const starts = before.starts + started
   const last = before.samples.at(-1)
-  if (now.mono - (last?.at ?? -Infinity) < sampleIntervalMs) return started === 0 ? before : { ...before, starts }
+  const at = Math.floor(now.mono / sampleIntervalMs) * sampleIntervalMs
+  if (at === last?.at) return started === 0 ? before : { ...before, starts }
   if (facts.logs === undefined && facts.znodes === undefined && before.watchedSince === undefined) return before
 
   const { blocks, snapshots } = producerLinesOf(facts.logs?.value.newest ?? [])
@@ -106,11 +107,11 @@ export function nextProducerIds(
   const isWatched =
     stored !== undefined ||
     facts.logs?.value.files.some(({ path, up }) => up && (files.length === 0 || files.includes(path))) === true
-  const isContinued = isWatched && now.mono - (last?.at ?? now.mono) <= maxGapMs
-  const watchedSince = isWatched ? ((isContinued ? before.watchedSince : undefined) ?? now.mono) : undefined
+  const isContinued = isWatched && at - (last?.at ?? at) <= maxGapMs
+  const watchedSince = isWatched ? ((isContinued ? before.watchedSince : undefined) ?? at) : undefined
   const taken = before.taken + (counter ?? 0) - (before.counter ?? counter ?? 0)
-  const isSettled = now.mono - (watchedSince ?? Infinity) > backlogMs
-  const samples = [...(isSettled ? withinWindow(before.samples, now.mono) : []), { at: now.mono, taken, starts }]
+  const isSettled = at - (watchedSince ?? Infinity) > backlogMs
+  const samples = [...(isSettled ? withinWindow(before.samples, at) : []), { at, taken, starts }]
   return {
     counter,
     files,
