@@ -69,7 +69,7 @@ class Site {
   }
 
   /**
-   * Each metric name about Kafka, with its label names. Two metrics are left out, because any release has them only by
+   * Each metric name about Kafka, with its set of labels. Two metrics are left out, because any release has them only by
    * chance: the counter of errors, and ZooKeeper's leader id. With the default whitelist, an exporter learns that id
    * only if its own session happens to be on the leader.
    */
@@ -77,7 +77,9 @@ class Site {
     const lines =
       (await this.exporter.text('/metrics')).match(/^kafka_(?!ha_source_errors_total|ha_quorum_leader_id).*(?= )/gm) ??
       []
-    return [...new Set(lines.map((line) => line.replaceAll(/="(?:[^"\\]|\\.)*"/g, '')))]
+    const withoutValues = lines.map((line) => line.replaceAll(/="(?:[^"\\]|\\.)*"/g, ''))
+    const sorted = (labels: string): string => labels.split(',').sort().join()
+    return [...new Set(withoutValues.map((line) => line.replace(/(?<=\{).*(?=\})/, sorted)))]
   }
 
   /** The receivers that were told that the offline partitions have this status. */
@@ -125,7 +127,7 @@ test('a healthy cluster keeps its metrics and its turn, and nobody is notified',
   await expect.poll(() => mayStop('2', '--ask'), patiently).toBe(0)
   expect(await mayStop('1', '--holder=upgrade')).toBe(0)
 
-  await expect.poll(site.metrics, patiently).toContain('kafka_topic_partition_current_offset{topic,partition}')
+  await expect.poll(site.metrics, patiently).toContain('kafka_topic_partition_current_offset{partition,topic}')
   const metrics = (await site.metrics()).filter((metric) => !isRemoved(metric))
   for (const build of ['new', 'old'] as const) {
     await site.switchTo(build)
