@@ -17,6 +17,7 @@ const withStatus = (changes: Partial<Status>): Promise<string> =>
 function textOf(html: string): string {
   const withoutSymbols = html.replace(/<span[^>]* aria-hidden="true">.<\/span>/g, '')
   return withoutSymbols
+    .replace(/<\/a>(?=,)/g, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ')
     .trim()
