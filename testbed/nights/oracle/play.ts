@@ -19,6 +19,8 @@ import { messageOf, within } from './waiting.ts'
 import { playWorkloads } from './workloads.ts'
 
 const READY_DEADLINE_MS = 90_000
+/** An alert resolves up to 2 minutes after its fault. */
+const RESOLVE_DEADLINE_MS = 150_000
 
 export interface PlayOptions extends Place {
   readonly prepared: Prepared
@@ -88,8 +90,18 @@ async function begin(site: Site): Promise<void> {
   await sleep(1_000)
 }
 
+/**
+ * Waits until the critical alerts of the last episode have resolved. Until then `may-stop` refuses most stops, which
+ * would leave the oracle no yes to judge.
+ */
+async function letAlertsResolve({ exporter }: Site): Promise<void> {
+  const haveResolved = async (): Promise<boolean> => !(await exporter.status()).text.includes('still firing')
+  await within(RESOLVE_DEADLINE_MS, haveResolved, 1_000)
+}
+
 async function playEpisode(site: Site, { name, moves }: Episode): Promise<void> {
   const { record, client } = site
+  if (moves.some((move) => move.do === 'ask' || move.do === 'two-callers')) await letAlertsResolve(site)
   const from = Date.now()
   record.add({ kind: 'episode', name })
   for (const move of moves) {
