@@ -169,6 +169,16 @@ describe('the series of a group', () => {
       { ...last, lag: [90, 200], lagSum: 290 },
     ],
     [
+      'hold no lag of 0 once the range shows new records',
+      () => polled(started(poll([first, [20, 20]])), 30, healthy, withRange(0, 400)),
+      { ...last, lag: [90, 200], lagSum: 290, ageS: 30 },
+    ],
+    [
+      'keep a lag of 0 while the range shows no new record',
+      () => polled(started(poll([first, [20, 20]])), 30, healthy, withRange(0, 0, 0)),
+      expect.objectContaining({ lag: [90, 0] }),
+    ],
+    [
       'have a marked, partial sum, and no lag of 0, until a lag has an upper bound',
       () => started(withRange(0, Infinity)),
       { lag: [90], lagSum: 90, incomplete: 1, commitSum: 30, members: 3 },

@@ -85,9 +85,21 @@ it('a slow leader is read once in a poll interval, also if each poll waits for a
   await cluster.pass(60)
   polls = 0
   await cluster.pass(150)
-  // The end of each read of the leader adds one poll.
   expect(polls).toBeGreaterThanOrEqual(10)
-  expect(polls).toBeLessThanOrEqual(22)
+  expect(polls).toBeLessThanOrEqual(11)
+})
+
+it.each([2.5, 7])('a leader that needs %d s from the start gets a lag, and no false 0', async (seconds) => {
+  const cluster = await slowCluster('zookeeper')
+  cluster.delay([leader], () => seconds * 1_000)
+  cluster.start()
+  for (let passed = 0; passed < 30 + 12 * seconds; passed += 3)
+    expect((await cluster.after(3)).lagIn(2).records).not.toBe(0)
+  for (let i = 0; i < 8; i++) {
+    const { records } = (await cluster.after(5)).lagIn(2)
+    expect(records).toBeGreaterThan(0)
+    expect(records).toBeLessThanOrEqual(lag + 3 * seconds * recordsPerSecond)
+  }
 })
 
 it('the earlier high watermark of a slow leader resolves no alert', async () => {

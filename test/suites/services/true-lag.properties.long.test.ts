@@ -129,8 +129,9 @@ it.each([...everyKind, ...fc.sample(randomStory, runs(3))])(
 it.each(everyKind)('a limit just above the true lag raises no alert: %j', async (story) => {
   const cluster = await slowedDown(story, 1.3 * usualLagSeconds)
   expect((await cluster.watch(150)).filter(({ isLagAlertFiring }) => isLagAlertFiring)).toEqual([])
-  // A slow leader's read adds two polls, and a slow coordinator's read adds one.
-  expect(cluster.polls()).toBeLessThanOrEqual((4 * 150) / pollSeconds)
+  // The change itself and late responses add polls. The reads of a slow leader add none.
+  const pollsPerInterval = roles[story.slow].brokers[0] === 3 ? 2 : 4
+  expect(cluster.polls()).toBeLessThanOrEqual((pollsPerInterval * 150) / pollSeconds)
 })
 
 it.each(everyKind.filter(({ slow }) => roles[slow].brokers[0] === 3))(

@@ -164,7 +164,6 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   }
 
   override close(): void {
-    this.#lags.close()
     this.#oldest.close()
     super.close()
   }

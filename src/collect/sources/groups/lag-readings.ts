@@ -45,11 +45,7 @@ export class LagReadings {
     this.#pool = pool
     this.#setup = setup
     this.#reader = new HighWatermarkReader(pool, setup)
-    this.#slowLeaders = new SlowLeaders(setup, pool.gates)
-  }
-
-  close(): void {
-    this.#slowLeaders.close()
+    this.#slowLeaders = new SlowLeaders(setup)
   }
 
   begin(view: View, partitions: Partitions, brokers: readonly AnsweringBroker[], known: Offsets): PollStart {
@@ -120,14 +116,12 @@ export class LagReadings {
     byCoordinator: ReadonlyMap<number, CoordinatorReport>,
   ): void {
     for (const broker of brokers) {
-      const responseMs = slow.get(broker.id)
-      if (responseMs === undefined) continue
-      // Only commits from a background read make the leader's read urgent. That read ends with another poll, so counting
-      // the commits that a poll has waited for would make the polls follow each other without a pause.
+      if (!slow.has(broker.id)) continue
+      // Commits from a background read are rare, so their upper bound must not wait for the next interval.
       const hasSlowCommits = groups.some(
         ({ group: { readAt = Infinity }, isRepeated }) => readAt < startedAt && isRepeated !== true,
       )
-      this.#slowLeaders.readIfDue(broker, responseMs, hasSlowCommits, async () => ({
+      this.#slowLeaders.readIfDue(broker, hasSlowCommits, async () => ({
         commits: columns,
         fetchedAt: groups.map(({ group }) => byCoordinator.get(group.coordinator)?.fetchedAt ?? -Infinity),
         ends: await this.#reader.read(columns.layout, partitions, [broker]),

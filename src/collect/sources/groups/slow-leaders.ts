@@ -1,12 +1,10 @@
 /**
  * Decides which leaders a poll waits for. While another broker is prompt, a slow leader is read in the background. That
- * read begins right after a poll has read the commits, and its end triggers a poll that reads them again. The two
- * commits give the bounds of the lag (lag-ranges.ts).
+ * read begins right after a poll has read the commits, and gives the next poll the upper bound of the lag
+ * (lag-ranges.ts). It causes no poll of its own, which would double the load on the prompt coordinators.
  */
 import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
-import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { View } from '../../../model/view.ts'
-import type { Gates } from '../../kafka/gate/gates.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { maxAwaitedMs } from './coordinator.ts'
@@ -18,8 +16,6 @@ import { minIntervalShare } from './coordinator-polls.ts'
  * for them could take minutes.
  */
 const patientPollEveryMs = 300_000
-/** How often a read that is due checks whether the leader has answered the exporter's other requests. */
-const idleCheckMs = 250
 
 /** The background reads of one leader. Times are in `mono` ms. */
 interface Leader<Read> {
@@ -29,21 +25,16 @@ interface Leader<Read> {
   result?: Read | undefined
   /** Whether to read again at once, because a slow coordinator's commits have arrived since `startedAt`. */
   isUrgent: boolean
-  /** Until when the read that is due waits for the leader to answer the exporter's other requests. */
-  waitsUntil?: number | undefined
-  timer?: NodeJS.Timeout
 }
 
 export class SlowLeaders<Read> {
   readonly #setup: TimedBrokerSetup
-  readonly #gates: Gates
   readonly #leaders = new Map<number, Leader<Read>>()
   /** Since when the polls have left out a leader without a patient poll in between, in `mono` ms. */
   #leftOutSince: number | undefined
 
-  constructor(setup: TimedBrokerSetup, gates: Gates) {
+  constructor(setup: TimedBrokerSetup) {
     this.#setup = setup
-    this.#gates = gates
   }
 
   /**
@@ -61,7 +52,7 @@ export class SlowLeaders<Read> {
     }
     if (brokers.every(({ id }) => slow.has(id))) slow.clear()
     this.#leftOutSince = isPatient || slow.size === 0 ? undefined : (this.#leftOutSince ?? now)
-    for (const id of this.#leaders.keys()) if (!slow.has(id)) this.#forget(id)
+    for (const id of this.#leaders.keys()) if (!slow.has(id)) this.#leaders.delete(id)
     return slow
   }
 
@@ -75,47 +66,18 @@ export class SlowLeaders<Read> {
   }
 
   /** Starts a background read of the leader, if one is due. Call this right after the commits have been read. */
-  readIfDue(broker: AnsweringBroker, responseMs: number, hasSlowCommits: boolean, read: () => Promise<Read>): void {
-    const { clock, pace, pollAgain } = this.#setup
+  readIfDue(broker: AnsweringBroker, hasSlowCommits: boolean, read: () => Promise<Read>): void {
+    const { clock, pace } = this.#setup
     const now = clock().mono
     const leader = this.#leaders.get(broker.id) ?? { startedAt: -Infinity, isBeingRead: false, isUrgent: false }
     this.#leaders.set(broker.id, leader)
     leader.isUrgent ||= hasSlowCommits
     const isDue = leader.isUrgent || now - leader.startedAt >= minIntervalShare * pace.calmMs
     if (leader.isBeingRead || leader.result !== undefined || !isDue) return
-    clearTimeout(leader.timer)
-    leader.waitsUntil ??= now + stretchedWaitMs(0, responseMs)
-    if (!leader.isUrgent && this.#shouldWait(broker, leader)) {
-      this.#pollWhenIdle(broker, leader)
-      return
-    }
-    Object.assign(leader, { startedAt: now, isBeingRead: true, isUrgent: false, waitsUntil: undefined })
+    Object.assign(leader, { startedAt: now, isBeingRead: true, isUrgent: false })
     void Promise.allSettled([read()]).then(([outcome]) => {
       leader.isBeingRead = false
-      if (outcome.status === 'rejected') return
-      leader.result = outcome.value
-      return pollAgain?.()
+      if (outcome.status === 'fulfilled') leader.result = outcome.value
     })
-  }
-
-  close(): void {
-    for (const id of this.#leaders.keys()) this.#forget(id)
-  }
-
-  #forget(id: number): void {
-    clearTimeout(this.#leaders.get(id)?.timer)
-    this.#leaders.delete(id)
-  }
-
-  /** A request that queues behind the exporter's other requests takes longer, which widens the range of the lag. */
-  #shouldWait({ address }: AnsweringBroker, { waitsUntil = -Infinity }: Leader<Read>): boolean {
-    return this.#gates.of(address).lane('offsets').isInUse && this.#setup.clock().mono < waitsUntil
-  }
-
-  #pollWhenIdle(broker: AnsweringBroker, leader: Leader<Read>): void {
-    leader.timer = setTimeout(() => {
-      if (this.#shouldWait(broker, leader)) this.#pollWhenIdle(broker, leader)
-      else this.#setup.pollAgain?.()
-    }, idleCheckMs).unref()
   }
 }

@@ -107,7 +107,8 @@ function sameLag(committed: number, last: Lag): Lag {
 
 function countLag(committed: number, last: Lag | undefined, ofPartition: End | undefined): Lag | undefined {
   const newest = (ofPartition?.readAt ?? -Infinity) > (last?.readAt ?? -Infinity) ? ofPartition : last
-  if (newest === undefined) return undefined
+  // An end offset below the commit came from a slow leader, and is older than its response. That is no lag of 0.
+  if (newest === undefined || (last === undefined && newest.end < committed)) return undefined
   // A share group's lag leaves out the records that it has finished beyond its committed offset.
   const consumed = last?.committed === committed ? last.end - last.lag : committed
   // The end offset may be older than the commit, which would make the lag negative. That would indicate lost records,

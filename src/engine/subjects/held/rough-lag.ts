@@ -2,7 +2,7 @@
  * The lag to export for a row whose commit and high watermark were read at different times (`LagRanges`). If the
  * readings determine the lag closely enough, that is the lag. Otherwise the last lag is held, with its age. A held lag
  * outside the range is known to be wrong, so it moves to the nearer bound. Without a last lag, the middle of the range
- * is the best estimate. The lower bound would often be a false 0.
+ * is the best estimate. The lower bound would often be a false 0, and so would a held 0 once records arrive.
  */
 import { isCloseEnough, type Groups, type LagRanges } from '../../../model/facts/groups.ts'
 import type { Observed } from '../../../model/view.ts'
@@ -44,6 +44,6 @@ export function roughLag(
 }
 
 function within(last = Number.NaN, min: number, max: number): number {
-  if (Number.isNaN(last)) return max === Infinity ? Number.NaN : Math.ceil((min + max) / 2)
+  if (Number.isNaN(last) || (last === 0 && max > 0)) return max === Infinity ? Number.NaN : Math.ceil((min + max) / 2)
   return Math.min(Math.max(last, min), max)
 }
