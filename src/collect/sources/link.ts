@@ -1,6 +1,6 @@
 /** Measures the network latency to a cluster, before any source runs. */
 import { Connection, type ConnectionOptions } from '../kafka/connection.ts'
-import { slowResponseMs } from '../../model/facts/response-times.ts'
+import { maxResponseMs, slowResponseMs } from '../../model/facts/response-times.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import { success, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
@@ -16,7 +16,7 @@ export interface NetworkLink {
   readonly isSilent: boolean
   /**
    * How long the first response took, in ms, if that was slow. It counts from the TCP connection, so that a slow name
-   * server is not blamed on Kafka. A TLS handshake that completes after the measurement sets it later.
+   * server is not blamed on Kafka. A response or a TLS handshake that ends after the measurement sets it later.
    */
   slowMs?: number
 }
@@ -40,12 +40,14 @@ export async function measureLink(
     let acceptedAt = startedAt
     const serverMs = (): number => unblockedNow() - acceptedAt
     const accepted = (): void => void (acceptedAt = unblockedNow())
-    const securedLate = (): void => {
+    const respondedLate = (): void => {
       if (link?.isSilent === true && serverMs() > slowResponseMs) link.slowMs ??= serverMs()
     }
-    const connected = await Connection.connect(address, options, { accepted, securedLate }, timeoutMs)
+    const connected = await Connection.connect(address, options, { accepted, securedLate: respondedLate }, timeoutMs)
     const hasResponded = options.tls !== undefined && serverMs() > slowResponseMs
-    const greeted = !connected.ok || hasResponded ? connected : await connected.value.handshake(timeoutMs - elapsedMs())
+    const greeted =
+      !connected.ok || hasResponded ? connected : await connected.value.handshake(Math.max(timeoutMs, maxResponseMs))
+    if (greeted.ok) respondedLate()
     if (connected.ok) connected.value.destroy()
     if (!greeted.ok && !['timeout', 'hung'].includes(greeted.failure.reason)) failures++
     return greeted.ok ? success(serverMs()) : greeted

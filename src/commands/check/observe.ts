@@ -138,6 +138,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     Math.min(usualFirstResponseWaitMs, timeoutMs - reportHangMs),
     options.until === undefined ? 0 : timeoutMs / minRoundTrips,
   )
+  const firstRequestAt = unblockedNow()
   const paces = await Paces.measure(given.kafka, firstResponseWaitMs, timeoutMs)
   const initial: Config = { ...given, sources: { ...given.sources, ...unusedSources } }
   const store = new Store({
@@ -198,7 +199,9 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     return late.length === 0 || (mayGiveUp && hasPassed(maxIdleMs, arrival.at))
   }
   const awaitsLateResponse = (state: State): boolean => {
-    const hasTime = unblockedNow() - startedAt < unconfirmedHangMs && performance.now() + hangSpareMs < until
+    // If even the measurement of the link is still unanswered, its wait counts too.
+    const waitsSince = paces.link.isSilent && paces.link.slowMs === undefined ? firstRequestAt : startedAt
+    const hasTime = unblockedNow() - waitsSince < unconfirmedHangMs && performance.now() + hangSpareMs < until
     return awaitsSlowProbe(state) || (hasTime && isHangUnconfirmed(state))
   }
   let lacksOnlyDetails = false

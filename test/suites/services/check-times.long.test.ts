@@ -50,6 +50,12 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
     expect(late.filter((name) => mode === 'kraft' || name !== 'reassignments')).toEqual([])
   })
 
+  it('reports a cluster whose brokers all hang within 33 s', async () => {
+    const { exitCode, seconds } = await checked(all, Infinity)
+    expect(exitCode).toBe(2)
+    expect(seconds).toBeLessThanOrEqual(33)
+  })
+
   it('reports a hung broker as soon as Kafka has dropped it', async () => {
     const cluster = await slowCluster(mode)
     cluster.delay([1], () => Infinity)
@@ -66,6 +72,7 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
     { ids: [1], delayMs: 25_000, exitCode: 3 },
     { ids: all, delayMs: 8_000, exitCode: 3 },
     { ids: all, delayMs: 25_000, exitCode: 3 },
+    { ids: all, delayMs: 28_000, exitCode: 3 },
   ])('calls brokers $ids slow if they need $delayMs ms', async ({ ids, delayMs, exitCode }) => {
     const result = await checked(ids, delayMs)
     expect(result.summary).toMatch(/responds? slowly/)

@@ -100,7 +100,7 @@ describe('check', () => {
     cluster.delayAll(Infinity)
     const startedAt = performance.now()
     const { level, advice } = await cluster.check()
-    expect(performance.now() - startedAt).toBeLessThan(45_000)
+    expect(performance.now() - startedAt).toBeLessThan(33_000)
     expect({ level, advice }).toEqual({
       level: 'critical',
       advice: expect.stringMatching(/overloaded.*--timeout=5m/) as string,
