@@ -23,7 +23,7 @@ route:
           repeat_interval: 4h
           routes:
             # The less urgent ones about Kafka share one.
-            - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"']
+            - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection|KafkaTopicSilent"']
               group_by: [job, namespace, cluster, kafka_cluster]
               group_interval: 80s
     # The critical alerts of your other rules.

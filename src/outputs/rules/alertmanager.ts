@@ -1,13 +1,17 @@
 /** The example configuration for Alertmanager. Its templates only print, and must work on Alertmanager 0.22. */
-import { alertNames, alertRules } from '../../engine/tracking/faults/alerts.ts'
+import { alertNames, alertRules, isAboutGroup, isRouted } from '../../engine/tracking/faults/alerts.ts'
 import { namingLabels, singleBraces } from './placeholders.ts'
 import type { RuleSettings } from './settings.ts'
 
 /**
  * The alerts that open an incident of their own at the pager. An urgent alert must page even if an incident is already
- * open. A data loss alert fires for an hour, and must not keep another incident open.
+ * open. A data loss alert fires for an hour, and a topic can be silent for longer. Neither must keep another incident open.
+ * The route leaves out the alerts about groups by their label.
  */
-const withOwnIncident = alertNames.filter((name) => alertRules[name].isUrgent ?? alertRules[name].isAboutDataLoss)
+const withOwnIncident = alertNames.filter(
+  (name) =>
+    (alertRules[name].isUrgent ?? alertRules[name].isAboutDataLoss) === true || (isRouted(name) && !isAboutGroup(name)),
+)
 
 const escaped = 'reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;"'
 const subject = `{{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | ${escaped} }}`

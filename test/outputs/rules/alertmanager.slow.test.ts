@@ -219,14 +219,20 @@ describe.each([
   )
 
   it.concurrent(
-    "a cluster's other critical alerts share an incident, except for data loss, groups and the monitoring",
+    "a cluster's other critical alerts share an incident, except for data loss, groups, silent topics and the monitoring",
     async ({ expect }) => {
       const { fire, incidents } = cluster()
       const shared = ['KafkaAcksAllWritesStalled', 'KafkaControllerUnableToAct', 'KafkaPartitionsUnderMinIsr']
       const alone = ['KafkaCanaryRecordsLost', 'KafkaHaBlind', 'KafkaHaNoExporter', 'KafkaRecordsTruncated']
       const groups = ['a', 'b'].map((id) => `KafkaConsumerGroupBehind severity=critical consumergroup=${id}`)
-      await fire(...shared, ...alone, ...groups)
-      const expected = [shared.join(' '), ...alone, 'KafkaConsumerGroupBehind', 'KafkaConsumerGroupBehind']
+      await fire(...shared, ...alone, ...groups, 'KafkaTopicSilent severity=critical topic=t')
+      const expected = [
+        shared.join(' '),
+        ...alone,
+        'KafkaTopicSilent',
+        'KafkaConsumerGroupBehind',
+        'KafkaConsumerGroupBehind',
+      ]
       await expect.poll(() => incidents().sort()).toEqual(expected.sort())
     },
   )
