@@ -34,6 +34,7 @@ import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
 import { brokerStep, type Step } from './recovery.ts'
 import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
+import { pausingStepsOfStall } from './unstable-steps.ts'
 
 /** Why a stop would not cure a degraded broker, or would make the outage worse. */
 export type StopObstacle =
@@ -280,7 +281,8 @@ export function stepsWithoutCause(
     return [brokerStep('check_broker', ids, 'canary_failing')]
   }
   const hasLasted = stallCauses(situation).lastedMs >= defaultReplicaLagMs
-  return [brokerStep(hasLasted ? 'check_broker' : 'wait', leaders, 'stalled')]
+  const pausing = hasLasted ? [] : pausingStepsOfStall(situation)
+  return pausing.length > 0 ? pausing : [brokerStep(hasLasted ? 'check_broker' : 'wait', leaders, 'stalled')]
 }
 
 /** The steps for every known cause of failing replication, the most certain cause first. Empty if none is known. */

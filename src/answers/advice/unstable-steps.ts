@@ -1,7 +1,8 @@
 /** The steps and sentences for servers that keep pausing or restarting. */
 import { episodesOf } from '../../engine/questions/servers/unstable.ts'
 import type { Situation } from '../../engine/situation.ts'
-import type { UnstableServer } from '../../engine/tracking/faults/unstable.ts'
+import { unstableServers, type UnstableServer } from '../../engine/tracking/faults/unstable.ts'
+import { listHas } from '../../model/helpers/int-lists.ts'
 import { serverText } from '../../model/records/turns.ts'
 import { episodesClause } from '../incidents/episode-text.ts'
 import type { Step } from './recovery.ts'
@@ -17,6 +18,19 @@ export function unstableStep({ kind, id, pattern }: UnstableServer): Step {
     needed: 1,
     reason: pattern === 'pauses' ? 'unstable' : 'restart_loop',
   }
+}
+
+/**
+ * The steps for the brokers that keep pausing, and are in the ISR of every stalled partition. A stall outlasts each pause
+ * by a few seconds, and its leaders are not at fault.
+ */
+export function pausingStepsOfStall(situation: Situation): readonly Step[] {
+  const { stalls, partitions } = situation.judgement
+  if (stalls === undefined || stalls.rows.length === 0 || stalls.layout !== partitions?.layout) return []
+  return unstableServers(situation)
+    .filter(({ kind, pattern }) => kind === 'broker' && pattern === 'pauses')
+    .filter(({ id }) => stalls.rows.every((row) => listHas(partitions.isr, row, Number(id))))
+    .map(unstableStep)
 }
 
 export function unstableClause(situation: Situation, server: UnstableServer): string {

@@ -249,7 +249,7 @@ export class IncidentDraft {
       losses: failures,
       degraded: nextDegraded(this.#facts.degraded, state, from),
       faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
-      crashLoopFrom: this.#facts.crashLoopFrom ?? instabilityStart(state),
+      crashLoopFrom: instabilityStart(state, this.#facts.crashLoopFrom),
       // Skip the conditions in `urgentParts`. Each of them also makes its general condition overdue, and only the
       // general condition takes maintenance into account.
       wasOverdue:

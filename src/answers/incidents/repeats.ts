@@ -14,12 +14,14 @@ import { isOfInstability } from './origins.ts'
 import { isPlanned, type IncidentRecord, type RecordFacts } from './record.ts'
 import type { ObservedSituation } from './sample.ts'
 
-/** When the first episode of a fault that is recurring now began (Unix ms). */
-export function instabilityStart(state: ObservedSituation): number | undefined {
+/** When the first episode of a fault that is recurring now began (Unix ms), or `known` if that is earlier. */
+export function instabilityStart(state: ObservedSituation, known: number | undefined): number | undefined {
   const starts = [...unstableServers(state), recurringStallsOf(state) ?? []]
     .flat()
     .map(({ from }) => wallOf(from, state.at))
-  return starts.length === 0 ? undefined : Math.min(...starts)
+  const earliest = Math.min(...starts)
+  // The conversion to Unix ms varies a little, which must not count as a change.
+  return earliest < (known ?? Infinity) - 1_000 ? earliest : known
 }
 
 /**

@@ -161,8 +161,8 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   topic_silent: (faults) => [silentTopicText(detailsOf(faults))],
   topic_limit_unmatched: each(unmatchedTopicLimitText),
   min_isr_restored: each(unknowns.minIsrRestoredText),
-  stalls_recurring: (faults) =>
-    detailsOf(faults).flatMap((stalls) => (stalls === undefined ? [] : [recurringStallsText(stalls)])),
+  stalls_recurring: (faults, state) =>
+    detailsOf(faults).flatMap((stalls) => (stalls === undefined ? [] : [recurringStallsText(stalls, state)])),
   recovered: each(recoveredText),
 }
 

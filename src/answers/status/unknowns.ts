@@ -119,6 +119,14 @@ export function writesUnprovenText(
       advice: `Check ${suspectsOfDegraded.slow(leaders)}.`,
     }
   }
+  const { awaitsLeader, unprovenLeaders } = state.history.stalls
+  if (awaitsLeader && omitted === undefined && unresponsive.length === 0) {
+    const returned = [...unprovenLeaders.keys()].filter((id) => state.judgement.brokers.get(id)?.state === 'up')
+    return {
+      text: `Not known yet whether writes${others} succeed: ${brokers(returned)} responded again only a moment ago.`,
+      advice: 'Check the status again in a few seconds.',
+    }
+  }
   const throttling = throttlingBrokers(state)
   if (omitted === undefined && throttling.length > 0 && unresponsive.every((id) => throttling.includes(id)))
     return { ...wording, advice: requestQuotaText(throttling).advice }

@@ -81,6 +81,8 @@ export function unstableServers(situation: Situation): readonly UnstableServer[]
 const stallRule: RecurrenceRule = {
   windowMs: pauseRule.windowMs,
   thresholds: [...pauseRule.thresholds, { count: 3, totalMs: 0, withinMs: 120_000 }, { count: 4, totalMs: 0 }],
+  // A stall is seen for a few seconds after the pause that caused it, and must not outlast that broker's warning.
+  endsAfterMs: quietMs - 10_000,
 }
 
 /** A restarted broker can stall writes briefly when it rejoins the ISRs, usually within this time. */
@@ -119,6 +121,15 @@ export function stallsRecurring(situation: Situation): readonly Detection<Recurr
   if (detail !== undefined && unstableServers(situation).length === 0)
     return [{ holds: true, detail, ...(isStalled === true && { allowsStops: true }) }]
   return [absence(situation, isStalled !== undefined)]
+}
+
+/** The brokers that had a confirmed episode during these stalls. */
+export function brokersBehind(situation: Situation, stalls: Episode): readonly number[] {
+  return [...situation.judgement.brokers.keys()].filter((id) =>
+    episodesOf(situation, { kind: 'broker', id: String(id) }).episodes.some(
+      ({ from, until, isConfirmed }) => isConfirmed && until >= stalls.from && from <= stalls.until,
+    ),
+  )
 }
 
 /** Whether the exporter no longer knows the server with this address, which resolves its alert. */

@@ -179,6 +179,35 @@ describe('a broker that keeps pausing', () => {
     ])
   })
 
+  describe('and stalls writes each time', () => {
+    function pauseWithStall(cluster: Alerting, afterPause = (): void => undefined): Alerting {
+      cluster.isStalled = true
+      cluster.pass(3).hang(2, 3).pass(3).resume(2).pass(3)
+      afterPause()
+      cluster.isStalled = false
+      return cluster.pass(11)
+    }
+
+    it('is named before it is unstable', () => {
+      const cluster = watched().repeat(3, pauseWithStall)
+      expect(cluster.kinds).toEqual(['stalls_recurring'])
+      expect(headlineOf(cluster.store.state).advice).toMatch(/^Broker 2 responded late during these stalls/)
+    })
+
+    it('is the only step while the stall outlasts a pause', () => {
+      const cluster = watched().repeat(6, pauseWithStall)
+      let steps
+      pauseWithStall(cluster, () => void (steps = nextSteps(cluster.store.state)))
+      expect(steps).toMatchObject([{ reason: 'unstable', targets: [{ id: '2' }] }])
+    })
+
+    it('leaves no other warning behind, and its first pause joins the incident', () => {
+      const cluster = watched().pauseBroker(2, 6, 40).repeat(6, pauseWithStall)
+      const kinds = new Set(Array.from({ length: 130 }, () => cluster.pass(1).kinds).flat())
+      expect([[...kinds], cluster.incidents.length]).toEqual([['broker_unstable'], 1])
+    })
+  })
+
   it('may itself be stopped', () => {
     const cluster = pausing(7)
     expect(cluster.mayStop(2).causes).toEqual(watched().mayStop(2).causes)
@@ -472,7 +501,7 @@ describe('writes that keep stalling, with no server to blame', () => {
   it('stay a warning while they become rarer', () => {
     const cluster = stalls([5, 5, 5], 45)
     const levels = [1, 2, 3].map(() => {
-      cluster.pass(60).isStalled = true
+      cluster.pass(55).isStalled = true
       cluster.pass(5).isStalled = false
       return cluster.pass(45).level
     })
