@@ -134,8 +134,9 @@ it.each(['every request', 'ListGroups'])('a broker that delays %s adds no lag to
   cluster.start()
   await cluster.pass(150)
   const { lags } = await cluster.after(0)
-  // A leader that has been slow since the start has no lag, because none was ever measured.
-  expect(lags).toEqual(kind === 'ListGroups' ? [lag, lag, lag] : [lag, lag])
+  // The lag on a leader that has been slow since the start is an estimate.
+  const ofSlowLeader: unknown = kind === 'ListGroups' ? lag : expect.toSatisfy((records: number) => records > 0)
+  expect(lags).toEqual([ofSlowLeader, lag, lag])
 })
 
 it.each([
