@@ -792,12 +792,12 @@ groups:
 
 - name: kafka-ha-exporter
   rules:
-  # Fires when a target is down that had the series of an exporter, or has kafka-ha in its job name.
+  # Fires when a target is down that had the series of an exporter within a week, or has kafka-ha in its job name.
   # The first "unless" leaves out the target of a fleet's cluster while its process is down or does not list it.
   # The second allows 15 minutes during the cluster's maintenance, which may also stop the exporter's host.
   - alert: KafkaHaExporterDown
     expr: |-
-      up == 0 and on (job, namespace, instance) (present_over_time(kafka_ha_cluster_reachable[6h]) or up{job=~".*kafka-ha.*"})
+      up == 0 and on (job, namespace, instance) (present_over_time(kafka_ha_cluster_reachable[7d]) or up{job=~".*kafka-ha.*"})
       unless (
         up{kafka_cluster!=""} and on (job, namespace, instance) present_over_time(kafka_ha_clusters[6h])
         unless on (job, namespace, kafka_cluster, instance) kafka_ha_cluster_configured
@@ -813,43 +813,54 @@ groups:
         The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond{{ with $labels.kafka_cluster }} for {{ . }}.{{ else }}.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}{{ end }} Check its process, host and network.
 
   # Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-  # The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
-  # the same cluster id, or before it had ever read a cluster id. The fourth leaves out a renamed job: the same address reports the
-  # same cluster id with other labels. The fifth does so for a new address: no target of the old job is down, and
-  # the id has since appeared with other labels. A clone with the same id, which has been there all along, does not count.
-  # The next two leave out a cluster that is scraped, and one that was removed from a fleet: the process that listed it
-  # last has been scraped since.
-  # The first "or" adds a fleet's cluster for which Prometheus has no target.
-  # The second adds a job with kafka-ha in its name whose targets have all been down for 6 hours, or from the start.
   - alert: KafkaHaNoExporter
     expr: |-
       group by (job, namespace, cluster, kafka_cluster) (
         present_over_time(kafka_ha_cluster_reachable[6h])
+        # The exporter has been given a kafka_cluster, on the same target.
         unless (present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+        # It has been given a kafka_cluster, on a new target with the same cluster id.
         unless on (job, namespace, cluster, kafka_cluster, instance) (
           present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h]) and on (job, namespace, cluster_id)
           (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
         )
+        # It has been given a kafka_cluster before it had ever read a cluster id.
         unless (
           present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h])
           unless on (job, namespace, cluster, kafka_cluster, instance) present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h])
           and on (job, namespace) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
+        # The job was renamed: the same address reports the same cluster id with other labels.
         unless on (job, namespace, cluster, kafka_cluster, instance) (present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[2m]))
       )
+      # The job was renamed and has a new address: no target of the old job is down, and the cluster id has since
+      # appeared with other labels. A clone with the same id, which has been there all along, does not count.
       unless on (job, namespace, cluster, kafka_cluster) (
         min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) + 120
         < on (cluster_id) group_left () max by (cluster_id) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
         unless on (job, namespace) up == 0
       )
+      # The cluster is scraped.
       unless on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
+      # The cluster was removed from a fleet: the process that listed it last has been scraped since.
       unless on (job, namespace, kafka_cluster) (
         topk by (job, namespace, kafka_cluster) (1, max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s]))
         < on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[6h:30s]))
       )
+      # Prometheus has no target for a fleet's cluster.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
       )
+      # The cluster's exporters have been down for over 6 hours, and their targets still exist. A cluster that has been
+      # renamed or removed from a running fleet does not count.
+      or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
+        present_over_time(kafka_ha_cluster_info{cluster_id!=""}[7d]) and on (job, namespace, instance) up == 0
+        unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
+        unless on (job, namespace, instance) present_over_time(kafka_ha_cluster_reachable[6h])
+        unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
+        unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
+      )
+      # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (job, namespace) max by (job, namespace) (up{job=~".*kafka-ha.*"} and up offset 2m) == 0 unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
     for: 1m
     labels: *critical-exporter

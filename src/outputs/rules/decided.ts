@@ -52,18 +52,18 @@ function firing(name: AlertName): string {
  *
  * An alert with faults of both kinds is refuted only if each of them is.
  *
- * For an `all` alert that waits for minutes, a healthy view also counts after a missed scrape. The alerts about an outage
- * use only current views, because the last sample of a dead exporter would delay their page.
+ * If an `all` alert has a wait (`forMs`), an exporter that saw no fault still refutes it for 2 minutes after its last
+ * scrape. An alert without a wait uses only current scrapes, because a dead exporter's last sample would delay its page.
  */
 function refuted(name: AlertName): string {
   const alerts = alertingKinds.map((kind) => faultKinds[kind].alert).filter((alert) => alert.name === name)
   const agreements = [...new Set(alerts.map(({ agreement }) => agreement))]
   const isMixed = agreements.length > 1
-  const isSlow = alerts.every(({ forMs }) => forMs > 0)
+  const hasWait = alerts.every(({ forMs }) => forMs > 0)
   const parts = agreements.map((agreement) => {
     const state = `kafka_ha_alert_state{alertname="${name}"${isMixed ? `,agreement="${agreement}"` : ''}}`
     return agreement === 'all'
-      ? `min by (${identityOf(name)}) (${isSlow ? `last_over_time(${state}[2m])` : state}) == 0`
+      ? `min by (${identityOf(name)}) (${hasWait ? `last_over_time(${state}[2m])` : state}) == 0`
       : `max by (${identityOf(name)}) (${state} or last_over_time(${state}[2m]) > 0) == 0`
   })
   return isMixed ? `(${parts.join(' and ')})` : parts.join('')

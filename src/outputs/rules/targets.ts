@@ -10,6 +10,8 @@ const lastSeen = (metric: string): string => `max_over_time(timestamp(${metric})
 /** When each cluster's id was first reported with these labels, or else 12 hours ago. */
 const firstSeen = `min by (${cluster}, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s]))`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
+/** For how long an exporter that is down is still recognized by its earlier series, whatever its job's name. */
+const remembered = '7d'
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
 
@@ -17,11 +19,11 @@ export const targetRules: readonly Alerting[] = [
   {
     alert: 'KafkaHaExporterDown',
     comment: `
-      Fires when a target is down that had the series of an exporter, or has kafka-ha in its job name.
+      Fires when a target is down that had the series of an exporter within a week, or has kafka-ha in its job name.
       The first "unless" leaves out the target of a fleet's cluster while its process is down or does not list it.
       The second allows 15 minutes during the cluster's maintenance, which may also stop the exporter's host.`,
     expr: `
-      up == 0 and on (${exporter}, instance) (${seen('6h')} or ${ofOurJob})
+      up == 0 and on (${exporter}, instance) (${seen(remembered)} or ${ofOurJob})
       unless (
         up{kafka_cluster!=""} and on (${exporter}, instance) present_over_time(kafka_ha_clusters[6h])
         unless on (${target}, instance) kafka_ha_cluster_configured
@@ -38,43 +40,54 @@ export const targetRules: readonly Alerting[] = [
   {
     alert: 'KafkaHaNoExporter',
     comment: `
-      Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-      The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
-      the same cluster id, or before it had ever read a cluster id. The fourth leaves out a renamed job: the same address reports the
-      same cluster id with other labels. The fifth does so for a new address: no target of the old job is down, and
-      the id has since appeared with other labels. A clone with the same id, which has been there all along, does not count.
-      The next two leave out a cluster that is scraped, and one that was removed from a fleet: the process that listed it
-      last has been scraped since.
-      The first "or" adds a fleet's cluster for which Prometheus has no target.
-      The second adds a job with kafka-ha in its name whose targets have all been down for 6 hours, or from the start.`,
+      Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.`,
     expr: `
       group by (${cluster}) (
         ${seen('6h')}
+        # The exporter has been given a kafka_cluster, on the same target.
         unless (${unnamed('kafka_ha_cluster_reachable')} and ignoring (kafka_cluster) ${seen('2m')})
+        # It has been given a kafka_cluster, on a new target with the same cluster id.
         unless on (${cluster}, instance) (
           ${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')} and on (${exporter}, cluster_id)
           (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (${cluster}) ${seen('2m')})
         )
+        # It has been given a kafka_cluster before it had ever read a cluster id.
         unless (
           ${unnamed('kafka_ha_cluster_reachable')}
           unless on (${cluster}, instance) ${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')}
           and on (${exporter}) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
+        # The job was renamed: the same address reports the same cluster id with other labels.
         unless on (${cluster}, instance) (${identified('6h')} and on (instance, cluster_id) ${identified('2m')})
       )
+      # The job was renamed and has a new address: no target of the old job is down, and the cluster id has since
+      # appeared with other labels. A clone with the same id, which has been there all along, does not count.
       unless on (${cluster}) (
         ${firstSeen} + 120
         < on (cluster_id) group_left () max by (cluster_id) (${firstSeen} and on (${cluster}) ${seen('2m')})
         unless on (${exporter}) up == 0
       )
+      # The cluster is scraped.
       unless on (${cluster}) ${seen('2m')}
+      # The cluster was removed from a fleet: the process that listed it last has been scraped since.
       unless on (${target}) (
         topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured')})
         < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters')})
       )
+      # Prometheus has no target for a fleet's cluster.
       or on (${target}) group by (${cluster}) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (${target}) ${seen('2m')}
       )
+      # The cluster's exporters have been down for over 6 hours, and their targets still exist. A cluster that has been
+      # renamed or removed from a running fleet does not count.
+      or on (${target}) group by (${cluster}) (
+        ${identified(remembered)} and on (${exporter}, instance) up == 0
+        unless on (${target}) ${seen('6h')}
+        unless on (${exporter}, instance) ${seen('6h')}
+        unless on (${exporter}, cluster_id) ${identified('6h')}
+        unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
+      )
+      # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (${exporter}) max by (${exporter}) (${ofOurJob} and up offset 2m) == 0 unless on (${exporter}) ${seen('6h')}`,
     for: '1m',
     severity: 'critical',

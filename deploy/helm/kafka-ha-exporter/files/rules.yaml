@@ -1223,7 +1223,7 @@ groups:
       rules:
         - alert: KafkaHaExporterDown
           expr: |-
-            up@{selector}@ == 0 and on (@exporter@, instance) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) or up{@selector,@job=~".*kafka-ha.*"})
+            up@{selector}@ == 0 and on (@exporter@, instance) (present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) or up{@selector,@job=~".*kafka-ha.*"})
             unless (
               up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) present_over_time(kafka_ha_clusters@{selector}@[6h])
               unless on (@target@, instance) kafka_ha_cluster_configured@{selector}@
@@ -1242,31 +1242,50 @@ groups:
           expr: |-
             group by (@cluster@) (
               present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+              # The exporter has been given a kafka_cluster, on the same target.
               unless (present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+              # It has been given a kafka_cluster, on a new target with the same cluster id.
               unless on (@cluster@, instance) (
                 present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h]) and on (@exporter@, cluster_id)
                 (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster!=""}[6h]) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
               )
+              # It has been given a kafka_cluster before it had ever read a cluster id.
               unless (
                 present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h])
                 unless on (@cluster@, instance) present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h])
                 and on (@exporter@) present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster!=""}[2m])
               )
+              # The job was renamed: the same address reports the same cluster id with other labels.
               unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
             )
+            # The job was renamed and has a new address: no target of the old job is down, and the cluster id has since
+            # appeared with other labels. A clone with the same id, which has been there all along, does not count.
             unless on (@cluster@) (
               min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) + 120
               < on (cluster_id) group_left () max by (cluster_id) (min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
               unless on (@exporter@) up@{selector}@ == 0
             )
+            # The cluster is scraped.
             unless on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
+            # The cluster was removed from a fleet: the process that listed it last has been scraped since.
             unless on (@target@) (
               topk by (@target@) (1, max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s]))
               < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[6h:30s]))
             )
+            # Prometheus has no target for a fleet's cluster.
             or on (@target@) group by (@cluster@) (
               kafka_ha_cluster_configured@{selector}@ and kafka_ha_cluster_configured@{selector}@ offset 2m unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
             )
+            # The cluster's exporters have been down for over 6 hours, and their targets still exist. A cluster that has been
+            # renamed or removed from a running fleet does not count.
+            or on (@target@) group by (@cluster@) (
+              present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[7d]) and on (@exporter@, instance) up@{selector}@ == 0
+              unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+              unless on (@exporter@, instance) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+              unless on (@exporter@, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h])
+              unless on (@exporter@) present_over_time(kafka_ha_clusters@{selector}@[6h])
+            )
+            # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
             or on (@exporter@) max by (@exporter@) (up{@selector,@job=~".*kafka-ha.*"} and up@{selector}@ offset 2m) == 0 unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
           for: 1m
           labels:
