@@ -143,7 +143,9 @@ const premises: readonly (readonly [PremiseName, Check])[] = [
 
 export function judgeStop(situation: GateSituation, named: Stop, request: StopRequest = {}): StopVerdict {
   const stop = withAllNames(situation, named)
-  const held = exceptServers(leavingServers(situation), stop)
+  // The other servers that may stop at any moment. Those in `stopping` have a turn or a terminating pod. The rest are
+  // `failing`: their disks are about to be full.
+  const leaving = exceptServers(leavingServers(situation), stop)
   const stopping = exceptServers(stoppingServers(situation), stop)
   const isAccepted = (objection: Objection): boolean => request.accepted?.includes(ruleOf(objection).reason) === true
   const judge = (others: Stop): readonly Premise[] => judgePremises(situation, stop, others, request)
@@ -151,8 +153,8 @@ export function judgeStop(situation: GateSituation, named: Stop, request: StopRe
   const found = judge(noServers)
   const restart = isEmptyStop(stopping) && objectionsOf(found).length > 0 ? advisedRestart(situation, stop) : undefined
   const alone = restart !== undefined || mayNeedNewAddress(situation, stop) ? found.map(withOnlyCopy) : found
-  // The servers that are leaving block the stop if their absence adds an objection that the caller has not accepted.
-  const isBlocked = !isEmptyStop(held) && !addedObjections(alone, judge(held)).every(isAccepted)
+  // The leaving servers block the stop if their absence adds an objection that the caller has not accepted.
+  const isBlocked = !isEmptyStop(leaving) && !addedObjections(alone, judge(leaving)).every(isAccepted)
   const overlaps = isBlocked ? whyLeaving(situation, stopping) : []
   const failing = isBlocked ? [...exceptServers(failingServers(situation), stop).brokers] : []
   const unread: readonly Objection[] = arePodsCurrent(situation, request.takenAt) ? [] : [{ cause: 'pods_unread' }]
