@@ -155,8 +155,7 @@ export class AvailabilityRecorder {
   save(only?: string): SavedAvailability | undefined {
     this.#post()
     const groups = new Map<TopicDays, TopicDays & { names: string[] }>()
-    for (const name of only === undefined ? this.#topics.keys() : [only]) {
-      const topic = this.#topics.get(name)
+    for (const [name, topic] of only === undefined ? this.#topics : [[only, this.#topics.get(only)] as const]) {
       if (topic === undefined) continue
       const { appearedAt, isInternal, days } = topic
       const group = groups.get(topic)
@@ -221,8 +220,9 @@ export class AvailabilityRecorder {
     this.#cluster = toCluster(addedMs(clusterUnwritableSecondsOf))(this.#cluster)
 
     const [toProven, toUnproven, toConfirmed] = [adder(true), adder(false), adder(true, true)]
-    const isCalm = ledger.closedMs === before.closedMs && ledger.unwritable.count === 0
-    for (const name of isCalm ? new Set([...this.#unproven.keys(), ...this.#deleted]) : this.#topics.keys()) {
+    // Unless a period without writes has ended, only these topics can have time to add.
+    const current = () => new Set([...ledger.unwritable.open.keys(), ...this.#unproven.keys(), ...this.#deleted])
+    for (const name of ledger.closedMs === before.closedMs ? current() : this.#topics.keys()) {
       const topic = this.#topics.get(name)
       const toKnown = this.#confirmed.has(name) ? toConfirmed : toProven
       const add = this.#unproven.has(name) || this.#deleted.has(name) ? toUnproven : toKnown

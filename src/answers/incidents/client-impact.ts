@@ -152,7 +152,7 @@ class Durations {
 
   get count(): number {
     let count = 0
-    for (const name of this.#totals.keys()) if (this.msOf(name) > 0) count++
+    for (const { name, ms } of this.#totals.values()) if (ms > 0 || this.msOf(name) > 0) count++
     return Math.max(this.#savedCount, count)
   }
 

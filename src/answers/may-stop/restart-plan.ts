@@ -75,9 +75,11 @@ function reasonsWhenInSync(
   rowsOf: RowsByBroker,
 ): ReadonlySet<StopReason> {
   const reasons = new Set<StopReason>()
-  for (const row of brokers.flatMap((id) => rowsOf.get(id) ?? [])) {
-    const cause = causeWhenInSync(table, row, brokers)
-    if (cause !== undefined) reasons.add(ruleOf({ cause }).reason)
+  for (const id of brokers) {
+    for (const row of rowsOf.get(id) ?? []) {
+      const cause = causeWhenInSync(table, row, brokers)
+      if (cause !== undefined) reasons.add(ruleOf({ cause }).reason)
+    }
   }
   return reasons
 }
@@ -132,7 +134,7 @@ function nextRound(
   waiting: readonly number[],
 ): readonly number[] {
   const round: number[] = []
-  const affected = new Set<number>()
+  const affected = new Uint8Array(table.leader.length)
   // Restart one broker at a time in two cases. With shared storage, any broker can take over, so replica lists do not
   // say how many must remain for the load. Where the quorum is hidden, any broker may be a voter.
   const { replication, disklessTopics, hasQuorum } = situation.judgement.service
@@ -143,9 +145,9 @@ function nextRound(
     // Some partitions are disrupted even by a single restart. The plan cannot avoid that, but it never puts two
     // replicas of such a partition in the same round.
     const isFree = (row: number): boolean =>
-      !affected.has(row) || causeWhenInSync(table, row, [...round, id]) === undefined
+      affected[row] === 0 || causeWhenInSync(table, row, [...round, id]) === undefined
     if (!rows.every(isFree)) continue
-    for (const row of rows) affected.add(row)
+    for (const row of rows) affected[row] = 1
     round.push(id)
   }
   return round

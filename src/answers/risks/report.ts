@@ -7,7 +7,7 @@ import type { State } from '../../engine/store.ts'
 import type { FailureImpact } from '../../engine/subjects/redundancy/margins.ts'
 import type { RiskSeverity } from '../../engine/subjects/risks/config-kinds.ts'
 import type { Affected, RiskName } from '../../engine/questions/risks/kinds.ts'
-import { riskGaps, risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
+import { riskGaps, risksOf, type Risk, type RiskGaps } from '../../engine/questions/risks/risks.ts'
 import { marginCaveats } from '../../engine/questions/what-if/tolerance.ts'
 import {
   fixesOf,
@@ -71,13 +71,14 @@ export function riskReportOf(state: State, options: ReviewOptions = {}): RiskRep
     new Map(risks.map(({ kind, detail }) => [kind, detail.names])),
     options,
   )
+  const gaps = riskGaps(state)
   return {
     ...coming,
     risks: risks.map((risk) => statusOf(risk, steps, state)),
     steps: steps.map(({ step }) => step),
     reassignment,
-    checked: [...checked, ...checkedOf(state)],
-    unchecked: [...uncheckedOf(state), ...unchecked],
+    checked: [...checked, ...checkedOf(state, gaps)],
+    unchecked: [...uncheckedOf(state, gaps), ...unchecked],
     losses: brokerFailureImpactsOf(state),
     failureCaveats: failureCaveatsOf(state),
   }
@@ -99,17 +100,17 @@ function statusOf(found: Risk, steps: readonly LinkedStep[], { judgement }: Stat
   }
 }
 
-function checkedOf(state: State): readonly string[] {
+function checkedOf(state: State, { unreadTopics }: RiskGaps): readonly string[] {
   const topics = state.judgement.partitions?.layout.topics.length ?? 0
-  const described = topics - riskGaps(state).unreadTopics
+  const described = topics - unreadTopics
   return [
     topics > 0 && `The replicas of ${count(topics, 'topic')}.`,
     described > 0 && `The configs of ${count(described, 'topic')}.`,
   ].filter((text) => text !== false)
 }
 
-function uncheckedOf(state: State): readonly string[] {
-  const { unreadTopics, unreadBrokers, isQuorumSizeUnknown, areRacksUnknown } = riskGaps(state)
+function uncheckedOf(state: State, gaps: RiskGaps): readonly string[] {
+  const { unreadTopics, unreadBrokers, isQuorumSizeUnknown, areRacksUnknown } = gaps
   const { access, coordinator, service } = state.judgement
   const unread = (number: number, what: string, denied = 0): string | false =>
     number > 0 &&

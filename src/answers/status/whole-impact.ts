@@ -104,7 +104,8 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
   }
   const isAffected = rowsIn(outages.map(({ kind }) => kind))
   const isInternal = !outages.some((outage) => affectsUsers(state, outage))
-  const isCounted = (row: number): boolean => isAffected(row) && (isOfUsers(row) || isInternal)
+  const counted = topicOf.map((_, row) => Number(isAffected(row) && (isOfUsers(row) || isInternal)))
+  const isCounted = (row: number): boolean => counted[row] === 1
   const areAll = (...kinds: TypedFinding['kind'][]): boolean => {
     const matches = rowsIn(kinds)
     return topicOf.every((_, row) => !isCounted(row) || matches(row))

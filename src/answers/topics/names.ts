@@ -17,6 +17,13 @@ const maxNearest = 5
 /** Kafka's longest topic name. Comparing two names takes time in proportion to both lengths. */
 const maxComparedLength = 249
 
+/** Leaves out the common prefix, which needs no edit. Topic names often share a long one. */
+function editDistance(a: string, b: string): number {
+  let start = 0
+  while (start < a.length && a.charCodeAt(start) === b.charCodeAt(start)) start++
+  return distance(a.slice(start), b.slice(start))
+}
+
 /** The names that contain `typed`, or that differ from it in at most a third of its characters. The nearest first. */
 export function nearestNames(
   names: readonly string[],
@@ -30,7 +37,7 @@ export function nearestNames(
     const candidate = name.toLowerCase()
     const extra = Math.abs(candidate.length - wanted.length)
     if (candidate.includes(wanted)) return [{ name, edits: extra }]
-    const edits = extra > maxEdits ? extra : distance(wanted, candidate)
+    const edits = extra > maxEdits ? extra : editDistance(wanted, candidate)
     return edits <= maxEdits ? [{ name, edits }] : []
   })
   return near

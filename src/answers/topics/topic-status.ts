@@ -27,7 +27,8 @@ import { listOf } from '../../model/helpers/int-lists.ts'
 import { pageOf } from '../../model/helpers/paging.ts'
 import { fullList, nameText, truncate } from '../../model/text/text.ts'
 import { forecastStatusesOf } from '../risks/forecasts.ts'
-import { riskReportOf, type RiskStatus } from '../risks/report.ts'
+import { risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
+import { riskText } from '../risks/risk-text.ts'
 import { diagnosisLabels } from '../status/group-diagnosis.ts'
 import { groupListOf } from '../status/groups.ts'
 import { nearestNames } from './names.ts'
@@ -160,16 +161,18 @@ function groupsOf(
 
 function risksOfTopic(state: State, table: PartitionTable, topic: Topic): Pick<TopicStatus, 'risks' | 'forecasts'> {
   const brokers = new Set([...new Set(replicaBrokers(table, topic))].map(String))
-  const { risks } = riskReportOf(state)
-  const isOwnRisk = ({ scope, names }: RiskStatus): boolean =>
-    scope === 'topic' ? names.includes(topic.name) : scope === 'cluster' || names.some((id) => brokers.has(id))
+  const isOwnRisk = ({ scope, detail: { names } }: Risk): boolean =>
+    scope === 'cluster' || names.some((name) => (scope === 'topic' ? name === topic.name : brokers.has(name)))
   // A label that is not known is absent or empty.
   const isOwnForecast = ({ topic: name = '', broker = '' }: FaultSubject): boolean =>
     name === '' ? broker === '' || brokers.has(broker) : name === topic.name
   return {
-    risks: risks
+    risks: risksOf(state)
       ?.filter(isOwnRisk)
-      .map(({ scope, risk, severity, title, effect }) => ({ scope, risk, severity, title, effect })),
+      .map((found) => {
+        const { title, effect } = riskText(found, state.judgement.brokers.size)
+        return { scope: found.scope, risk: found.risk, severity: found.severity, title, effect }
+      }),
     forecasts: forecastStatusesOf(state, isOwnForecast).forecasts,
   }
 }

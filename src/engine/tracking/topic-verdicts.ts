@@ -123,7 +123,8 @@ export function judgeTopic(situation: Watched, topic: Topic): TopicVerdict {
   const { partitions, margins } = situation.judgement
   const troubles = troublesOf(situation)
   const access = topicAccess(situation, topic)
-  const troubledBrokers = troubles.brokers.filter((id) => partitions && replicaBrokers(partitions, topic).includes(id))
+  const ownBrokers = partitions && troubles.brokers.length > 0 ? replicaBrokers(partitions, topic) : undefined
+  const troubledBrokers = troubles.brokers.filter((id) => ownBrokers?.includes(id))
   const tolerance = (): Tolerance => toleranceOf(situation, topic, access, troubledBrokers)
   const { hasClusterFault, areTransactionsStalled } = troubles
   // During an outage of the topic, its producers are not the first thing to check.

@@ -141,8 +141,10 @@ function* topicSettings(
   rowOf: (topic: string, key: string, value: number | string) => Row | false,
 ): Iterable<Row> {
   const configs = view.configs?.value.topics
+  // Without --topic.config, no topic has to be looked up.
+  if (configs === undefined || ![...configs.values()].some(({ exported }) => exported !== undefined)) return
   for (const { name: topic } of view.topology?.value.partitions.layout.topics ?? []) {
-    const config = configs?.get(topic)
+    const config = configs.get(topic)
     if (config?.exported === undefined || !isFresh(config, at) || !wantsTopic(topic)) continue
     for (const [key, value] of Object.entries(config.exported)) {
       const row = rowOf(topic, key, value)

@@ -247,7 +247,8 @@ export function causeWhenInSync(
   row: number,
   brokers: readonly number[],
 ): ObjectionCause | undefined {
-  const stopped = brokers.filter((id) => listHas(table.replicas, row, id)).length
+  let stopped = 0
+  for (const id of brokers) if (listHas(table.replicas, row, id)) stopped++
   const inSyncLeft = Math.max(0, countedReplicas(table, row, table.adding) - stopped)
   return causeByCount(table, row, inSyncLeft, (id) => !brokers.includes(id))
 }

@@ -58,7 +58,7 @@ export function nextActivity(
     if (end > last) lastRecordAt[t] = gapMs <= maxDatingGapMs ? now.wall : Number.NaN
     // A lower end follows a truncation, which may hide new records. So it is no silence either.
     if (end !== last) silentMs[t] = 0
-    else if (wasRead && gapMs <= maxWatchedGapMs && !hasOutage(health, topic.name))
+    else if (wasRead && gapMs <= maxWatchedGapMs && !hasOutage(health, offsets, topic))
       silentMs[t] = (silentMs[t] ?? 0) + gapMs
     if (Number.isNaN(lastRecordAt[t]) && end === last)
       lastRecordAt[t] = Math.min(now.wall, timestamps?.value.newest.get(topic.name) ?? Number.NaN)
@@ -69,9 +69,11 @@ export function nextActivity(
 }
 
 /** The offsets do not show an outage: a partition without a leader is not polled, and keeps its last reading. */
-function hasOutage(health: PartitionHealth | undefined, name: string): boolean {
-  const topic = health && topicsByName(health.layout).get(name)
-  if (health === undefined || topic === undefined) return false
+function hasOutage(health: PartitionHealth | undefined, { layout }: Offsets, ofOffsets: Topic): boolean {
+  if (health === undefined) return false
+  // The layouts are nearly always the same, and a lookup for each topic would be a third of a poll's cost.
+  const topic = health.layout === layout ? ofOffsets : topicsByName(health.layout).get(ofOffsets.name)
+  if (topic === undefined) return false
   for (let row = topic.first; row < topic.first + topic.count; row++) if (isUnwritable(health, row)) return true
   return false
 }

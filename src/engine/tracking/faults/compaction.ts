@@ -95,17 +95,16 @@ const isUncompacted = (config: TopicConfig | undefined): boolean =>
 export function compactionCoverage({ view }: Situation): CompactionCoverage {
   const sizes = view.service.replication === 'isr' ? view.disks?.value.sizes : undefined
   const topics = (sizes ?? view.topology?.value.partitions)?.layout.topics ?? []
-  const configOf = (topic: string) => view.configs?.value.topics.get(topic)
-  const compacted = topics.filter(({ name }) => configOf(name)?.isCompacted === true).length
-  const compared = topics.filter(({ name }, t) => {
-    const config = configOf(name)
+  const configs = topics.map(({ name }) => view.configs?.value.topics.get(name))
+  const compacted = configs.filter((config) => config?.isCompacted === true).length
+  const compared = configs.filter((config, t) => {
     const hasPeers = (config?.minReplicationFactor ?? 0) > 1
     return hasPeers && cleanerSettingsOf(config) !== undefined && (sizes?.topicBytes[t] ?? Number.NaN) >= 0
   }).length
   return {
     compared,
     uncompared: compacted - compared,
-    isUnused: topics.length > 0 && topics.every(({ name }) => isUncompacted(configOf(name))),
+    isUnused: topics.length > 0 && configs.every(isUncompacted),
     followsLogs: view.logs?.value.files.some(({ up }) => up) === true,
   }
 }

@@ -39,5 +39,10 @@ export function withReplicaIn(
 ): readonly number[] {
   const { leader, replicas } = history.partitions?.partitions ?? {}
   if (leader === undefined || replicas === undefined || isAffected === undefined) return ids
-  return ids.filter((id) => leader.some((_, row) => isAffected(row) && listHas(replicas, row, id)))
+  const found = new Set<number | undefined>()
+  for (let row = 0; row < leader.length; row++) {
+    if (!isAffected(row)) continue
+    for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++) found.add(replicas.values[i])
+  }
+  return ids.filter((id) => found.has(id))
 }
