@@ -30,7 +30,7 @@ interface Leader<Read> {
 export class SlowLeaders<Read> {
   readonly #setup: TimedBrokerSetup
   readonly #leaders = new Map<number, Leader<Read>>()
-  /** Since when the polls have left out a leader without a patient poll in between, in `mono` ms. */
+  /** When the current series of polls that leave out a slow leader began, in `mono` ms. A patient poll ends the series. */
   #leftOutSince: number | undefined
 
   constructor(setup: TimedBrokerSetup) {
