@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Status } from '../../../src/answers/status/status-json.ts'
 import { verdictLine } from '../../../src/answers/status/text.ts'
 import { TEST_TOPIC } from '../../clients/test-topic.ts'
 import { NumberedProducer } from '../../clients/witness/numbered.ts'
@@ -23,7 +24,7 @@ const READ_EVERY_MS = 200
 const CALM_MS = 6_000
 
 export interface Outcome {
-  /** From the first look at the steps until the status is OK, and every partition has taken a write. */
+  /** From the first look at the steps until the status shows no fault, and every partition has taken a write. */
   readonly seconds: number
   readonly failedStarts: number
   readonly acknowledged: number
@@ -42,6 +43,12 @@ function countFailedStarts({ directory, brokers }: Cluster): number {
     return names.map((name) => readFileSync(join(folder, name), 'utf8'))
   })
   return logs.join('').match(/Fatal error during (?:Kafka|broker)\w* startup\./gi)?.length ?? 0
+}
+
+/** After a repair, the status is a warning until the alerts resolve. Those minutes are no part of the repair. */
+function showsNoFault({ level, findings }: Status): boolean {
+  const open = findings.filter(({ severity }) => severity !== 'note')
+  return level === 'ok' || (level === 'warning' && open.length === 1 && open[0]?.text.includes('still firing') === true)
 }
 
 export async function play(
@@ -83,7 +90,7 @@ export async function play(
     hasShownFault ||= status.level !== 'ok'
     const areAllRunning = cluster.brokers.every(({ id }) => cluster.isRunning(`node${id}`))
     const doWritesWork = PARTITIONS.every((partition) => producer.silentSeconds(partition) < 1)
-    return hasShownFault && status.level === 'ok' && areAllRunning && doWritesWork
+    return hasShownFault && showsNoFault(status) && areAllRunning && doWritesWork
   }
   await waitUntil('the repair', isRepaired, DEADLINE_MS, READ_EVERY_MS)
   const took = seconds()
