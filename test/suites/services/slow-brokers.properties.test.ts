@@ -73,7 +73,8 @@ it.each(stories)('reads a slow cluster: %j', async (story) => {
 
   // A new exporter needs a dozen round trips, one after the other, until it knows the groups.
   const settlingSeconds = 45 + 24 * seconds
-  const watchedSeconds = 30 + 16 * seconds
+  // A poll of the groups takes 15 to 18 round trips, and the test has to see one end.
+  const watchedSeconds = 30 + 20 * seconds
   const downSteps = [0, 0, 0]
   const settled: (Awaited<ReturnType<typeof cluster.after>> & { level: string })[] = []
   for (let passed = 0; passed < settlingSeconds + watchedSeconds; passed += stepSeconds) {
