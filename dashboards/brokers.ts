@@ -328,7 +328,7 @@ function forecasts(): AnyPanel {
     ...half,
     title: 'What is coming',
     description:
-      "What will run out, soonest first. The exporter's page of risks says what drives it, and what could not be checked.",
+      "What will run out, critical items first. The exporter's page of risks says what drives it, and what could not be checked.",
     emptyText: 'Nothing is known to run out',
     labels: { resource: { title: 'Resource', width: 130 }, subject: { title: 'Subject' } },
     values: [
@@ -338,7 +338,7 @@ function forecasts(): AnyPanel {
         { title: 'Level', width: 90, texts: { '1': ['CRITICAL', 'red'], '0': ['warning', 'orange'] } },
       ],
     ],
-    sort: ['Time left'],
+    sort: ['-Level', 'Time left'],
   })
 }
 
