@@ -706,7 +706,7 @@ groups:
     expr: |-
       up == 0 and on (job, namespace, instance) (present_over_time(kafka_ha_cluster_reachable[7d]) or up{job=~".*kafka-ha.*"})
       unless (
-        up{kafka_cluster!=""} and on (job, namespace, instance) present_over_time(kafka_ha_clusters[6h])
+        up{kafka_cluster!=""} and on (job, namespace, instance) present_over_time(kafka_ha_clusters[7d])
         unless on (job, namespace, kafka_cluster, instance) kafka_ha_cluster_configured
       )
       unless on (job, namespace, instance) (

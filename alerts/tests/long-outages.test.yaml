@@ -102,3 +102,20 @@ tests:
         eval_time: 7h
         exp_samples:
           - { labels: '{alertname="KafkaHaExporterDown",job="k"}', value: 1 }
+
+  - name: "a fleet's process that stays down remains one warning"
+    interval: 1m
+    input_series:
+      - series: up{job="k",instance="a"}
+        values: 1x10 0x420
+      - series: kafka_ha_clusters{job="k",instance="a"}
+        values: 1x10 stale
+      - series: up{job="k",instance="a",kafka_cluster="pay"}
+        values: 1x10 0x420
+      - series: kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}
+        values: 1x10 stale
+    promql_expr_test:
+      - expr: count by (job, kafka_cluster) (ALERTS{alertstate="firing",alertname="KafkaHaExporterDown"})
+        eval_time: 7h
+        exp_samples:
+          - { labels: '{job="k"}', value: 1 }

@@ -25,7 +25,7 @@ export const targetRules: readonly Alerting[] = [
     expr: `
       up == 0 and on (${exporter}, instance) (${seen(remembered)} or ${ofOurJob})
       unless (
-        up{kafka_cluster!=""} and on (${exporter}, instance) present_over_time(kafka_ha_clusters[6h])
+        up{kafka_cluster!=""} and on (${exporter}, instance) present_over_time(kafka_ha_clusters[${remembered}])
         unless on (${target}, instance) kafka_ha_cluster_configured
       )
       unless on (${exporter}, instance) (

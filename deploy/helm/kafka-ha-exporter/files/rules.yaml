@@ -1225,7 +1225,7 @@ groups:
           expr: |-
             up@{selector}@ == 0 and on (@exporter@, instance) (present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) or up{@selector,@job=~".*kafka-ha.*"})
             unless (
-              up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) present_over_time(kafka_ha_clusters@{selector}@[6h])
+              up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) present_over_time(kafka_ha_clusters@{selector}@[7d])
               unless on (@target@, instance) kafka_ha_cluster_configured@{selector}@
             )
             unless on (@exporter@, instance) (
