@@ -51,7 +51,7 @@ export function fillingSteps(situation: Situation, disk: DiskProblem): readonly 
 export function withRoomFirst(situation: Situation, steps: readonly Step[]): readonly Step[] {
   if (!steps.some((step) => isRecovery(step) || step.action === 'restart')) return steps
   const first = stepsAfterCrash(situation)
-  // A single step makes room on the disk of the broker to be started or restarted, and `steps` already has that step.
+  // If there is only one such step, it makes room on the broker that is to be started, and `steps` already has it.
   if (first.length < 2) return steps
   const isCovered = (step: Step): boolean =>
     first.some(({ action, targets }) => action === step.action && targets.some(({ id }) => step.targets[0]?.id === id))

@@ -174,6 +174,11 @@ describe('the series of a group', () => {
       { ...last, lag: [90, 200], lagSum: 290, ageS: 30 },
     ],
     [
+      'move a lag of 0 up to the lower bound, also without an upper bound',
+      () => polled(started(poll([first, [20, 20]])), 30, healthy, withRange(300, Infinity)),
+      expect.objectContaining({ lag: [90, 300] }),
+    ],
+    [
       'keep a lag of 0 while the range shows no new record',
       () => polled(started(poll([first, [20, 20]])), 30, healthy, withRange(0, 0, 0)),
       expect.objectContaining({ lag: [90, 0] }),

@@ -172,7 +172,10 @@ export function brokersPossiblyOn(situation: Watched, host: string): readonly nu
   return peers.every(isNamedLikeBroker) ? unplaced.filter(isNumberedFor) : unplaced
 }
 
-/** Whether a broker with this id could be on `server`'s host, by the hosts' numbers. True unless they follow the ids. */
+/**
+ * Whether a broker with this id could be on `server`'s host. That is ruled out only if the known brokers' host numbers
+ * follow their ids, and this host's number belongs to another id.
+ */
 function fitsNumbering(placed: readonly NamedServer[], id: number, server: Hosted): boolean {
   const offsets = new Set(placed.map((broker) => Number(partsOf(broker)?.[2]) - Number(broker.id)))
   return offsets.size !== 1 || offsets.has(Number(partsOf(server)?.[2]) - id)

@@ -44,6 +44,7 @@ export function roughLag(
 }
 
 function within(last = Number.NaN, min: number, max: number): number {
-  if (Number.isNaN(last) || (last === 0 && max > 0)) return max === Infinity ? Number.NaN : Math.ceil((min + max) / 2)
-  return Math.min(Math.max(last, min), max)
+  const held = Math.min(Math.max(last, min), max)
+  if (max === Infinity) return held > 0 ? held : Number.NaN
+  return Number.isNaN(last) || last === 0 ? Math.ceil((min + max) / 2) : held
 }

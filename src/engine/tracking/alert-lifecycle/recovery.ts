@@ -11,9 +11,10 @@ import { conditionsOf } from './conditions.ts'
 export type Firing = Pick<Alert, 'name' | 'labels' | 'isInherited'>
 
 /**
- * The distinct critical alerts among these, in a fixed order. An alert about data loss is left out, because it reports an
- * event, from which nothing recovers. So is a consumer group's, whose severity the user has chosen, and one whose
- * repair continues with restarts.
+ * The distinct critical alerts among these, in a fixed order. Three kinds are left out:
+ * - an alert about data loss, because it reports an event, from which nothing recovers;
+ * - a consumer group's alert, because the user has chosen its severity;
+ * - an alert whose repair continues with restarts.
  */
 export function pagesAmong(firing: readonly Firing[]): readonly Firing[] {
   const pages = firing.filter(({ name }) => {

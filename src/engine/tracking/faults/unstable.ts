@@ -104,7 +104,7 @@ export function recurringStallsOf({ conditions, history, at }: Situation): Recur
     const earlier = began <= (waits.at(-1)?.until ?? -Infinity) ? waits.pop() : undefined
     waits.push({ from: earlier?.from ?? began, until })
   }
-  // No verdict on stalls is stored, so the one before each stall is derived from the stalls before it.
+  // A fault that is already recurring needs fewer stalls. That verdict is not stored, so replay the stalls to find it.
   const judge = (count: number, now: number, wasRecurring: boolean) =>
     recurrenceOf(waits.slice(0, count), stallRule, now, wasRecurring)
   const wasRecurring = waits.reduce((was, { from }, i) => judge(i, from, was) !== undefined, false)
