@@ -33,6 +33,8 @@ export class Framer {
    * id, which distinguishes a response that is too large from stray bytes.
    */
   refused: { readonly id: number; readonly bytes: number } | undefined
+  /** Why the current frame is refused. The failure is held back until the four bytes after the size have arrived. */
+  #refusal: Result<never> | undefined
   /** The bytes that the current frame has taken from `budget`. */
   #reservedBytes = 0
   readonly #peer: string
@@ -57,7 +59,7 @@ export class Framer {
   push(chunk: Buffer): Result<readonly Buffer[]> {
     const frames: Buffer[] = []
     for (let rest = chunk; ;) {
-      const wanted = this.#size ?? 4
+      const wanted = this.#refusal === undefined ? (this.#size ?? 4) : 4
       const missing = wanted - this.#length
       const whole = this.#join(rest.subarray(0, missing), wanted)
       if (whole === undefined) return success(frames)
@@ -69,10 +71,14 @@ export class Framer {
             ? invalidSize(whole, this.limit, this.#peer, this.#hasReceivedFrame ? undefined : 'no_kafka')
             : this.#reserve(size)
         if (refusal?.ok === false) {
-          if (rest.length >= 4) this.refused = { id: rest.readInt32BE(0), bytes: size }
-          return refusal
+          const mayBeResponse = this.#hasReceivedFrame && size >= 4 && refusal.failure.reason === 'protocol'
+          if (!mayBeResponse) return refusal
+          this.#refusal = refusal
         }
         this.#size = size
+      } else if (this.#refusal !== undefined) {
+        this.refused = { id: whole.readInt32BE(0), bytes: this.#size }
+        return this.#refusal
       } else {
         frames.push(whole)
         this.#release()
@@ -87,6 +93,7 @@ export class Framer {
     this.#part = Buffer.alloc(0)
     this.#length = 0
     this.#size = undefined
+    this.#refusal = undefined
     this.#release()
   }
 

@@ -111,6 +111,42 @@ describe('invalid responses', () => {
     await broker.allConnectionsClosed()
   })
 
+  it.each([
+    ['the id of the request', 0, 2 ** 30],
+    ['another id', 1_000, undefined],
+  ])('an excessive size that arrives alone, and then %s', async (_, idOffset, frameBytes) => {
+    const broker = await startBroker()
+    const connection = await opened(broker.address)
+    const id = Buffer.alloc(4)
+    let sendId = (): unknown => undefined
+    broker.behaviours = {
+      Metadata: ({ socket, correlationId }) => {
+        id.writeInt32BE(correlationId + idOffset)
+        sendId = () => socket.write(id)
+        socket.write(Buffer.from([0x40, 0, 0, 0]))
+      },
+    }
+    const response = askMetadata(connection)
+    await waitUntil('the size', () => connection.isReceiving || connection.closed, longTimeoutMs, 2)
+    sendId()
+    const failure = failureOf(await response)
+    expect([failure.reason, failure.frameBytes]).toEqual(['protocol', frameBytes])
+  })
+
+  it.each([
+    ['a close', close, 'closed'],
+    ['nothing', silent, 'hung'],
+  ])('an excessive size followed by %s fails the request, and counts as no response', async (_, then, reason) => {
+    const broker = await startBroker()
+    const connection = await opened(broker.address)
+    broker.behaviours = {
+      ApiVersions: (request) => void request.socket.write(Buffer.from([0x40, 0, 0, 0]), () => then(request)),
+    }
+    const failure = failureOf(await connection.request(apiVersionsCall, then === silent ? 100 : longTimeoutMs))
+    expect([failure.reason, failure.frameBytes, connection.usable]).toEqual([reason, undefined, false])
+    connection.destroy()
+  })
+
   it('a frame of 2 MiB is accepted after the handshake', async () => {
     const broker = await startBroker()
     const connection = await opened(broker.address)

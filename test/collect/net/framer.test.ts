@@ -76,9 +76,9 @@ describe('invalid sizes', () => {
     })
   })
 
-  it('are detected at their fourth byte, also after valid frames', () => {
+  it('below 4 are detected at their fourth byte, also after valid frames', () => {
     const framer = new Framer()
-    expect(valueOf(framer.push(Buffer.concat([sized(Buffer.from('abcd')), Buffer.from([0x7f, 0xff])])))).toHaveLength(1)
+    expect(valueOf(framer.push(Buffer.concat([sized(Buffer.from('abcd')), Buffer.from([0xff, 0xff])])))).toHaveLength(1)
     expect(valueOf(framer.push(Buffer.from([0xff])))).toEqual([])
     expect(failureOf(framer.push(Buffer.from([0xff]))).reason).toBe('protocol')
   })
@@ -92,6 +92,32 @@ describe('invalid sizes', () => {
     const greedy = new Framer()
     greedy.limit = frameLimit
     expect(failureOf(greedy.push(sizeOf(frameLimit + 1))).detail).toContain(`4 to ${frameLimit} expected`)
+  })
+})
+
+describe('a response that is too large', () => {
+  const first = sized(Buffer.from('abcd'))
+
+  it.each([
+    ['the limit', frameLimit + 1],
+    ['the budget', 6 * 2 ** 20],
+  ])('for %s is refused with its id, wherever the stream is split', (_, bytes) => {
+    const head = Buffer.concat([sizeOf(bytes), sizeOf(7)])
+    for (let at = 0; at < head.length; at++) {
+      const budget = { maxBytes: 5 * 2 ** 20, usedBytes: 0 }
+      const framer = Object.assign(new Framer(undefined, frameLimit), { budget })
+      expect(framesOf([first, head.subarray(0, at)], framer)).toHaveLength(1)
+      expect(failureOf(framer.push(head.subarray(at))).reason).toBe('protocol')
+      expect([framer.refused, budget.usedBytes]).toEqual([{ id: 7, bytes }, 0])
+    }
+  })
+
+  it('is forgotten by clear while its id is awaited', () => {
+    const framer = new Framer()
+    framesOf([first, sizeOf(frameLimit)], framer)
+    expect(framer.hasPart).toBe(true)
+    framer.clear()
+    expect(framesOf([first], framer)).toEqual([Buffer.from('abcd')])
   })
 })
 

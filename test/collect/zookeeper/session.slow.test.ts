@@ -374,7 +374,7 @@ describe('an expired session', () => {
 describe('malformed replies', () => {
   const frames: readonly (readonly [string, Buffer])[] = [
     ['a negative size', Buffer.from('ffffffff', 'hex')],
-    ['a frame above the size limit', Buffer.from('7fffffff', 'hex')],
+    ['a frame above the size limit', Buffer.from('7fffffff00000001', 'hex')],
     ['a reply to a request that was never sent', Buffer.from(`0000001000000063${'00'.repeat(12)}`, 'hex')],
     ['half a header', Buffer.from('0000000400000001', 'hex')],
     ['a truncated reply', Buffer.from(`0000001400000001${'00'.repeat(12)}00000000`, 'hex')],

@@ -27,7 +27,7 @@ interface Piece {
    * - `right`: the correct response to the request.
    * - `other`: other content with the request's correlation id.
    * - `broken`: a frame that makes the client close the connection.
-   * - `unframed`: an invalid size prefix. Complete frames in the same chunk are lost with it.
+   * - `unframed`: an invalid size prefix and an id. Complete frames in the same chunk are lost with it.
    */
   readonly kind: 'right' | 'other' | 'broken' | 'unframed'
 }
@@ -64,7 +64,7 @@ function planOf(seed: number, number: number): Plan {
     if (random.chance(0.08) && last !== undefined) pieces.push({ bytes: last.bytes, kind: 'broken' })
     if (random.chance(0.05))
       pieces.push({ bytes: Buffer.concat(Array(500).fill(frameOf(0, Buffer.alloc(0)))), kind: 'broken' })
-    if (random.chance(0.05)) pieces.push({ bytes: Buffer.from([0x7f, 0xff, 0xff, 0xff]), kind: 'unframed' })
+    if (random.chance(0.05)) pieces.push({ bytes: Buffer.from('7fffffff00000000', 'hex'), kind: 'unframed' })
   }
   // Half a frame, with nothing after it.
   if (random.chance(0.1)) pieces.push({ bytes: Buffer.from([0, 0x0f, 0xff, 0xff, 1, 2, 3]), kind: 'other' })

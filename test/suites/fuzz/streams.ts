@@ -66,7 +66,9 @@ function framesIn(bytes: Buffer, limit: number): { readonly frames: readonly Buf
   let at = 0
   while (at + 4 <= bytes.length) {
     const size = bytes.readInt32BE(at)
-    if (size < 4 || size > limit) return { frames, broken: true }
+    // After the first frame, an excessive size is refused only once the id behind it has arrived. A TLS alert has no id.
+    const awaitsId = frames.length > 0 && at + 8 > bytes.length && size >>> 16 !== 0x1503
+    if (size < 4 || (size > limit && !awaitsId)) return { frames, broken: true }
     if (at + 4 + size > bytes.length) break
     frames.push(bytes.subarray(at + 4, at + 4 + size))
     at += 4 + size
