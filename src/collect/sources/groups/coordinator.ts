@@ -92,6 +92,8 @@ interface Listed {
   readonly type: GroupType
   readonly protocolType: string
   readonly state: string | undefined
+  /** Set while ListGroups is paused: true until the group is known to have had members, at the pause's start or since. */
+  readonly isDormant?: boolean
 }
 
 /** Returns the high watermarks that were known at some moment. They are merged only if a slow broker needs them. */
@@ -244,6 +246,7 @@ export class Coordinator {
     for (const known of [this.#deniedUntil, this.#described]) {
       for (const id of known.keys()) if (!listed.has(id)) known.delete(id)
     }
+    for (const { id, state } of this.#listed) if (isEmptyState(state)) this.#described.delete(id)
     const missing = new Set(expected.filter((id) => !listed.has(id)))
     if (beforeFetch !== undefined && listed.size > 0) await beforeFetch()
     const described = this.#describe()
@@ -264,13 +267,13 @@ export class Coordinator {
     beforeFetch?: () => Promise<void>,
   ): Promise<boolean> {
     const known = new Map([...this.#listed, ...lastGroups].map((group) => [group.id, group]))
+    const active = new Set(this.#listed.filter(({ isDormant }) => isDormant === false).map(({ id }) => id))
     // The listed states are outdated, so the states come from the descriptions.
-    this.#listed = [...known.values()].map(({ id, type, protocolType = '' }) => ({
-      id,
-      type,
-      protocolType,
-      state: undefined,
-    }))
+    this.#listed = [...known.values()].map(({ id, type, protocolType = '', state }) => {
+      const lastState = state ?? this.#described.get(id)?.state
+      const isDormant = !active.has(id) && (lastState === undefined || isEmptyState(lastState))
+      return { id, type, protocolType, state: undefined, isDormant }
+    })
     this.hasListedAll = false
     await beforeFetch?.()
     const described = this.#describe()
@@ -407,10 +410,11 @@ export class Coordinator {
 
   /**
    * Reads the state and members of new and changed groups. The other groups are split into batches, and each poll reads
-   * one batch.
+   * one batch. Dormant groups have batches of their own, so that they do not delay the active ones.
    */
   async #describe(): Promise<void> {
-    const active = this.#listed.filter(({ state }) => !isEmptyState(state))
+    const active = this.#listed.filter(({ state, isDormant }) => !isEmptyState(state) && isDormant !== true)
+    const dormant = this.#listed.filter(({ state, isDormant }) => !isEmptyState(state) && isDormant === true)
     const changed = active.filter(({ id, state }) => {
       const known = this.#described.get(id)
       return known === undefined || (state !== undefined && known.state !== undefined && state !== known.state)
@@ -418,13 +422,13 @@ export class Coordinator {
     const first = new Set(changed.slice(0, maxDescribedPerPoll))
     // Put the same groups into the same batch every time. The response for a batch is then usually unchanged, and need
     // not be decoded again.
-    const batches = chunks(active, maxDescribedPerPoll)
-    const batchIndex = this.#polls++ % Math.max(1, batches.length)
-    const others =
-      first.size < maxDescribedPerPoll ? (batches[batchIndex] ?? []).filter((group) => !first.has(group)) : []
+    const [batchIndex, batch] = batchOf(active, this.#polls)
+    const [dormantIndex, dormantBatch] = batchOf(dormant, this.#polls++)
+    const others = first.size < maxDescribedPerPoll ? batch.filter((group) => !first.has(group)) : []
     const requests = [
       ...groupBy(first, ({ type }): string => type),
       ...groupBy(others, ({ type }) => `${type} ${batchIndex}`),
+      ...groupBy(dormantBatch, ({ type }) => `${type} dormant ${dormantIndex}`),
     ]
     await Promise.all(
       requests.map(async ([key, groups]) => {
@@ -515,6 +519,13 @@ function asListed({ id, state, type, protocolType }: ListedGroup): Listed {
   const name = type?.toLowerCase()
   const known = name === 'consumer' || name === 'share' || name === 'streams' ? name : 'classic'
   return { id, type: known, protocolType, state }
+}
+
+/** Returns the index and the groups of the batch that the poll with this number describes. */
+function batchOf(groups: readonly Listed[], poll: number): readonly [number, readonly Listed[]] {
+  const batches = chunks(groups, maxDescribedPerPoll)
+  const index = poll % Math.max(1, batches.length)
+  return [index, batches[index] ?? []]
 }
 
 function chunks<T>(all: readonly T[], size: number): readonly (readonly T[])[] {
