@@ -123,7 +123,7 @@ function withReports(before: DiskHistory, { disks, knownBrokers }: View): DiskHi
       const contents = contentsOf.get(id)?.find(({ path }) => path === directory.path)
       const logBytes = logBytesOnVolume(directories, directory)
       const earlier = withRestoredSpace(known.get(directory.path), directory, restoredOf.get(id))
-      return nextDirectory(earlier, directory, { at: at.mono, logBytes, contents })
+      return nextDirectory(earlier, directory, { at: at.mono, logBytes, directoryBytes: directory.sizeBytes, contents })
     })
     brokers.set(id, { at, directories: next })
   }

@@ -31,6 +31,8 @@ export interface SpaceHistory {
   readonly bytesToCopy: number
   /** The number of replicas at the last poll that showed the topics. */
   readonly replicas?: number | undefined
+  /** The size of the directory's topics that are too small to be listed. Undefined if the last poll did not show it. */
+  readonly unlistedBytes?: number | undefined
 }
 
 export const noSpaceHistory: SpaceHistory = { recent: [], lows: [], topics: undefined, bytesToCopy: 0 }
@@ -44,6 +46,8 @@ const minSampleGapMs = 15_000
 const minTopicGapMs = 50_000
 
 export interface SpaceReading extends Omit<SpaceSample, 'copied' | 'additions'> {
+  /** The size of this directory's partitions. `logBytes` also counts the directories that may share its volume. */
+  readonly directoryBytes?: number | undefined
   readonly contents: LogDirContents | undefined
 }
 
@@ -55,16 +59,17 @@ interface TopicGrowth {
   readonly copied: number
 }
 
-export function nextSpace(before: SpaceHistory, { contents, ...reading }: SpaceReading): SpaceHistory {
+export function nextSpace(before: SpaceHistory, { contents, directoryBytes, ...reading }: SpaceReading): SpaceHistory {
   const grown = contents && growthOfTopics(before.topics, contents.topics)
   const last = before.recent.at(-1)
+  const unlistedBytes = unlistedBytesOf(directoryBytes, contents)
   const hasNewReplicas = (contents?.replicas ?? 0) > (before.replicas ?? Infinity)
   // Without the topics of both polls, take the growth for the rest of a known copy.
   const newlyCopied =
     contents === undefined || grown === undefined || before.topics === undefined
       ? Math.min(before.bytesToCopy, Math.max(0, (last?.free ?? 0) - reading.free))
       : copiedToDirectory(grown, {
-          unlistedGrowth: unlistedGrowth(before, reading, contents),
+          unlistedGrowth: Math.max(0, (unlistedBytes ?? 0) - (before.unlistedBytes ?? Infinity)),
           hasNewReplicas,
           lessToCopy: before.bytesToCopy - contents.bytesToCopy,
         })
@@ -84,6 +89,7 @@ export function nextSpace(before: SpaceHistory, { contents, ...reading }: SpaceR
     }),
     bytesToCopy: contents?.bytesToCopy ?? before.bytesToCopy - newlyCopied,
     replicas: contents?.replicas ?? before.replicas,
+    unlistedBytes,
   }
 }
 
@@ -104,19 +110,18 @@ function growthOfTopics(before: SpaceHistory['topics'], topics: readonly TopicCo
   })
 }
 
-/** The growth of the topics that are too small to be listed. */
-function unlistedGrowth(
-  before: SpaceHistory,
-  { logBytes }: Pick<SpaceSample, 'logBytes'>,
-  { topics }: LogDirContents,
-): number {
-  const logBytesBefore = before.recent.at(-1)?.logBytes
-  if (topics.length < maxListedTopics || logBytes === undefined || logBytesBefore === undefined) return 0
-  const listedGrowth = sumOf(topics.map(({ bytes }) => bytes)) - sumOf(before.topics?.map(({ bytes }) => bytes) ?? [])
-  return Math.max(0, logBytes - logBytesBefore - listedGrowth)
+function unlistedBytesOf(directoryBytes: number | undefined, contents: LogDirContents | undefined): number | undefined {
+  if (directoryBytes === undefined || contents === undefined) return undefined
+  return contents.topics.length < maxListedTopics
+    ? 0
+    : directoryBytes - sumOf(contents.topics.map(({ bytes }) => bytes))
 }
 
-/** The same rule for the whole directory, because the listed topics may hold only a small part of the copies. */
+/**
+ * How much of a directory's growth was copied. The listed topics may hold only a small part of the copies. So growth
+ * also counts as copied as far as the directory has less left to copy, and if the directory has new replicas, all
+ * growth of the unlisted topics does.
+ */
 function copiedToDirectory(
   listed: readonly TopicGrowth[],
   change: { readonly unlistedGrowth: number; readonly hasNewReplicas: boolean; readonly lessToCopy: number },

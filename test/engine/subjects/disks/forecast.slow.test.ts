@@ -310,6 +310,7 @@ describe('copies', () => {
         at: minute * 60_000,
         free: total - sum('bytes'),
         logBytes: sum('bytes'),
+        directoryBytes: sum('bytes'),
         contents,
       })
       polls.push({ minute, forecast: forecastOf(history, total, polls.at(-1)?.forecast) })
