@@ -11,7 +11,7 @@ export interface SpaceSample {
   readonly logBytes?: number | undefined
   /** The bytes that were copied here from other replicas since the history began. Producers did not cause that growth. */
   readonly copied: number
-  /** How many polls since the history began have found new replicas in the directory. */
+  /** How many polls since the history began have found new replicas of a notable size in the directory. */
   readonly additions?: number
 }
 
@@ -44,6 +44,11 @@ export const lowsMs = 26 * 3_600_000
 const lowPeriodMs = 300_000
 const minSampleGapMs = 15_000
 const minTopicGapMs = 50_000
+/**
+ * New replicas count as an addition if they take this share of the free space, so an empty topic does not. Replicas
+ * that arrive every minute and fill the volume within 45 minutes take twice as much.
+ */
+const minAdditionShare = 0.01
 
 export interface SpaceReading extends Omit<SpaceSample, 'copied' | 'additions'> {
   /** The size of this directory's partitions. `logBytes` also counts the directories that may share its volume. */
@@ -73,8 +78,11 @@ export function nextSpace(before: SpaceHistory, { contents, directoryBytes, ...r
           hasNewReplicas,
           lessToCopy: before.bytesToCopy - contents.bytesToCopy,
         })
+  const bytesToCopy = contents?.bytesToCopy ?? before.bytesToCopy - newlyCopied
+  const addedBytes = newlyCopied + bytesToCopy - before.bytesToCopy
   const isAddition =
-    hasNewReplicas || grown?.some(({ topic, previous }) => topic.replicas > (previous?.replicas ?? Infinity))
+    addedBytes >= minAdditionShare * reading.free &&
+    (hasNewReplicas || grown?.some(({ topic, previous }) => topic.replicas > (previous?.replicas ?? Infinity)))
   const sample = {
     ...reading,
     copied: (last?.copied ?? 0) + newlyCopied,
@@ -87,7 +95,7 @@ export function nextSpace(before: SpaceHistory, { contents, directoryBytes, ...r
       const earlier = copied === 0 ? levels : levels.map(({ at, level }) => ({ at, level: level - copied }))
       return { ...topic, levels: appended(earlier, { at: sample.at, level: -topic.bytes }, minTopicGapMs) }
     }),
-    bytesToCopy: contents?.bytesToCopy ?? before.bytesToCopy - newlyCopied,
+    bytesToCopy,
     replicas: contents?.replicas ?? before.replicas,
     unlistedBytes,
   }

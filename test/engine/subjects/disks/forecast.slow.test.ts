@@ -333,6 +333,18 @@ describe('copies', () => {
     expect(polls.at(-1)?.forecast?.driver).toBe('new_replicas')
   })
 
+  it.each([0, 0.1])('get no warning if they fit, and an unrelated topic of size %d is created', (size) => {
+    const topicsAt = (minute: number): readonly Topic[] => {
+      const copied = 300 * ramp(minute, 2, 25)
+      const [moved, created]: readonly [Topic, Topic] = [
+        [copied, 300 - copied],
+        [size, 0],
+      ]
+      return [[500, 0], ...(minute >= 2 ? [moved] : []), ...(minute >= 5 ? [created] : [])]
+    }
+    expect(minutesOf(playCopies(topicsAt, 40), warns)).toEqual([])
+  })
+
   it('lose that warning once the last batch is complete', () => {
     const polls = playCopies((minute) => [minute < 20 ? inBatches(minute) : [800, 0, 19]], 40)
     expect(minutesOf(polls, warns).at(-1)).toBe(21)
