@@ -7,6 +7,7 @@ import {
   durationOf,
   grossRate,
   hasSteps,
+  largestBurst,
   lastOf,
   lasts,
   netRate,
@@ -167,7 +168,8 @@ function isSustained(volume: Volume): boolean {
   if (!fillsInAnHour(volume, writeRate)) return false
   const hasFreedSpace = (cycles: number): boolean =>
     hasSteps(lastOf(recent, cycles * retentionCycleMs), writeRate * minute)
-  // A burst can hide one step of a sawtooth. So one cycle without a step is enough only if time is short.
+  // The growth is sustained if retention has freed nothing for two cycles, because a burst can hide its step in one.
+  // If time is short and the last cycle had no burst, wait for only one cycle.
   const isUrgent = room <= writeRate * lastResort.ms && !hasBurst(lastOf(recent, retentionCycleMs), writeRate)
   return !hasFreedSpace(isUrgent ? 1 : 2) || keepsSinking(volume, writeRate)
 }
@@ -176,14 +178,18 @@ const hasBurst = (points: readonly Point[], writeRate: number): boolean => peakR
 
 /**
  * Whether a sawtooth keeps sinking, and was not just lowered by a burst. The write rate alone cannot show that, because
- * the usual writes go on after a burst. So the last retention cycle must have ended lower, and either the writes have
- * become faster, or an earlier cycle has lost about as much.
+ * the usual writes go on after a burst. So the last retention cycle must have ended lower, and one of these must hold:
+ * - Even without its largest burst, that cycle's loss would fill the volume within `lastResort.ms`.
+ * - The writes have become faster.
+ * - An earlier cycle has lost about as much.
  */
 function keepsSinking(volume: Volume, writeRate: number): boolean {
-  const { recent } = volume
+  const { recent, room } = volume
   const newest = netRate(recent, oneCycle) ?? writeRate
   if (!fillsInAnHour(volume, newest)) return false
-  // A burst shows in the low points of two cycles, so compare with the time before those.
+  // A burst shows in the low points of two cycles. So look for it in both, and compare with the time before them.
+  const burst = largestBurst(lastOf(recent, 2 * retentionCycleMs), writeRate)
+  if (room <= (newest - burst / retentionCycleMs) * lastResort.ms) return true
   const earlier = withoutLast(recent, 2 * retentionCycleMs)
   if (lasts(earlier, 2 * minute) && writeRate - grossRate(earlier) >= newest / 2) return true
   const before = netRate(earlier, oneCycle)

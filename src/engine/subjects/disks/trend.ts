@@ -109,6 +109,12 @@ export function peakRate(points: readonly Point[]): number {
   return Math.max(0, ...intervalsOf(points).map(({ fall, ms }) => fall / Math.max(1, ms)))
 }
 
+/** The most that the level fell beyond `usualRate` in two intervals in a row. Two, because a poll can split a burst. */
+export function largestBurst(points: readonly Point[], usualRate: number): number {
+  const excesses = intervalsOf(points).map(({ fall, ms }) => Math.max(0, fall - usualRate * ms))
+  return Math.max(0, ...excesses.map((excess, i) => excess + (excesses[i + 1] ?? 0)))
+}
+
 /** A level has recovered from a low point once it is this many times as high. */
 const recoveryFactor = 1.25
 

@@ -133,6 +133,32 @@ describe('a volume that fills up', () => {
     for (const shape of [flood, stopped]) expect(noticeOf(play(shape, 99), pages)).toBeGreaterThan(6)
   })
 
+  it.each(seeds)('pages if retention frees only half of the writes, with 12 minutes left (seed %i)', (seed) => {
+    const phase = new Prng(seed).next()
+    const shape: Shape = (minute) => {
+      const shortCycles = Math.max(0, Math.floor(minute / 5 + phase) - 8)
+      return { topics: { busy: 885 + 10 * tooth(minute, 5, phase) + 25 * shortCycles } }
+    }
+    expect(noticeOf(play(shape, 99), pages)).toBeGreaterThan(3)
+  })
+
+  it.each(seeds)('pages for an uneven flood on a sawtooth that began before our start (seed %i)', (seed) => {
+    const phase = new Prng(seed).next()
+    const shape: Shape = (minute) => ({
+      topics: { busy: 720 + 10 * tooth(minute, 5, phase), debug: 5 + 10 * minute + 4 * Math.sin(2 * minute) },
+    })
+    expect(noticeOf(play(shape, 99), pages)).toBeGreaterThan(6)
+  })
+
+  it.each(seeds)('pages for a flood on a sawtooth with a burst soon after our start (seed %i)', (seed) => {
+    const phase = new Prng(seed).next()
+    const shape: Shape = (minute) => ({
+      topics: { busy: 720 + 10 * tooth(minute, 5, phase), debug: 1 + 10 * minute + 30 * ramp(minute, 3, 0.8) },
+    })
+    // A sawtooth has a trend only after two retention cycles.
+    expect(noticeOf(play(shape, 99).slice(12), pages)).toBeGreaterThan(3)
+  })
+
   it('warns 12 minutes after one clean-up if the writer goes on', () => {
     const polls = play((minute) => ({ topics: { debug: (minute < 25 ? 900 : 400) + 15 * (minute - 25) } }), 99)
     expect(noticeOf(polls.slice(31), warns)).toBeGreaterThan(25)
