@@ -13,8 +13,8 @@ export const stopPlants: readonly Plant[] = [
   {
     name: "other holders' turns are ignored",
     file: 'src/answers/may-stop/may-stop.ts',
-    find: 'const held = exceptServers(leavingServers(situation), stop)',
-    replace: 'const held = noServers',
+    find: 'const leaving = exceptServers(leavingServers(situation), stop)',
+    replace: 'const leaving = noServers',
   },
   {
     name: 'a broker that has just restarted is trusted',
