@@ -1,4 +1,5 @@
 /** The wording of the faults that say that the exporter does not know something. */
+import { justReturnedLeaders } from '../../engine/questions/partitions/stalled-writes.ts'
 import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 import { slowClause } from '../advice/replication-clauses.ts'
 import { checksByReason as suspectsOfDegraded } from '../advice/replication-text.ts'
@@ -119,9 +120,8 @@ export function writesUnprovenText(
       advice: `Check ${suspectsOfDegraded.slow(leaders)}.`,
     }
   }
-  const { awaitsLeader, unprovenLeaders } = state.history.stalls
-  if (awaitsLeader && omitted === undefined && unresponsive.length === 0) {
-    const returned = [...unprovenLeaders.keys()].filter((id) => state.judgement.brokers.get(id)?.state === 'up')
+  const returned = justReturnedLeaders(state)
+  if (returned.length > 0 && omitted === undefined && unresponsive.length === 0) {
     return {
       text: `Not known yet whether writes${others} succeed: ${brokers(returned)} responded again only a moment ago.`,
       advice: 'Check the status again in a few seconds.',

@@ -98,3 +98,8 @@ function isStallSuspected({ history, view, at }: Situation): boolean {
   const { suspectedAt } = history.stalls
   return suspectedAt >= (view.offsets?.at.mono ?? Infinity) || at.mono - suspectedAt < suspicionMs
 }
+
+/** The leaders that respond again after a pause, and have not yet reported that their writes are committed. */
+export function justReturnedLeaders({ history, judgement }: Situation): readonly number[] {
+  return [...history.stalls.unprovenLeaders.keys()].filter((id) => judgement.brokers.get(id)?.state === 'up')
+}
