@@ -119,7 +119,11 @@ it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
   [
     'two servers hang after a late probe of a broker, and the third stops serving',
     true,
-    (cluster) => cluster.run(2, { slowBrokers: [3] }).run(6, { hung: [1, 2] }).run(2, { hung: [1, 2], notServing: 3 }),
+    (cluster) =>
+      cluster
+        .run(2, { slowBrokers: [3] })
+        .run(6, { hung: [1, 2] })
+        .run(2, { hung: [1, 2], notServing: 3 }),
   ],
   ['all servers hang for 8 s', true, (cluster) => cluster.run(8, { hung: [1, 2, 3] })],
 ])('if %s, KafkaQuorumLost fires: %s', (_, fires, play) => {
