@@ -384,7 +384,7 @@ export const fixedStories: Readonly<Record<string, Story>> = {
         { after, do: 'pause', broker: 1 } as const,
         { after: 12, do: 'start', broker: 1 } as const,
       ]),
-      { after: 5, do: 'wait' },
+      { after: 160, do: 'wait' },
     ],
   },
   /** The alert began between two pauses, when no incident was open, and its message had no link. */
