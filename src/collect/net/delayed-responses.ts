@@ -15,7 +15,7 @@ const shortDelayMs = 50
 export class DelayedResponses {
   #times: readonly number[] = []
 
-  /** The estimate, in percent of a full window. It is rounded down to fives, so that it seldom changes. */
+  /** The share of the last 60 responses that waited for a lost packet. It is rounded down to 5 %, so that it seldom changes. */
   get percent(): number {
     const fastestMs = Math.min(...this.#times)
     const countFrom = (delayMs: number): number => this.#times.filter((ms) => ms >= fastestMs + delayMs).length

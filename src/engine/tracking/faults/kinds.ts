@@ -723,7 +723,7 @@ export const faultKinds = {
   },
   loss_unchecked: { ...note, detect: lostRecords.dataLossUnchecked, withoutBrokers: true, forStop: pastLoss },
 
-  /** `writes_stalled` pages only once the stalls add up to its wait, which short stalls may never do. */
+  /** Writes keep stalling briefly. This needs its own alert, because short stalls may never reach the wait of `writes_stalled`. */
   stalls_recurring: {
     detect: unstable.stallsRecurring,
     severity: 'warning',
