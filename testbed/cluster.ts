@@ -127,7 +127,7 @@ async function launch(options: ClusterOptions): Promise<Cluster> {
     await format()
     const first = nodes.filter(({ id }) => options.firstBrokers?.includes(id) ?? true)
     await startServers(acts, first, coordinators, roles)
-    await waitForBrokers(first.map((node) => `${node.host}:${node.kafkaPort}`))
+    if (first.length > 0) await waitForBrokers(first.map((node) => `${node.host}:${node.kafkaPort}`))
   } catch (error) {
     await destroy()
     throw error

@@ -1,8 +1,10 @@
 /** Stands in for PagerDuty, Slack and a webhook on 127.0.0.1, and points the shipped Alertmanager file at it. */
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { parse, stringify } from 'yaml'
 import type { Received } from './record.ts'
 
 export interface Receivers {
@@ -75,4 +77,10 @@ export function redirected({ name, pagerduty_configs, slack_configs }: Receiver,
       icon_emoji: GROUP,
     })),
   }
+}
+
+/** The text of an Alertmanager file whose receivers all point at `url`. */
+export function redirectedFile(path: string, url: string): string {
+  const file = parse(readFileSync(path, 'utf8')) as AlertmanagerFile
+  return stringify({ ...file, receivers: file.receivers.map((receiver) => redirected(receiver, url)) })
 }

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Status, StepStatus } from '../../../src/answers/status/status-json.ts'
 import { kafkaShell } from '../../clients/kafka-scripts.ts'
+import { writeRandom } from '../../clients/kcat.ts'
 import { startCluster } from '../../cluster.ts'
 import { SmallDisk } from '../../drills/small-disk.ts'
 import { Exporter } from '../../exporter/exporter.ts'
-import { run } from '../../helpers/run.ts'
 import type { Cluster } from '../../types.ts'
 
 export const MB = 1_000_000
@@ -73,11 +73,8 @@ export class Site {
     return this.disk(broker).leave(this.cluster, freeBytes)
   }
 
-  /** Writes random records with acks=all. Returns whether Kafka has taken all of them. */
-  async write(topic: string, bytes: number, timeoutMs = 120_000): Promise<boolean> {
-    const records = `head -c ${Math.round(bytes * 0.75)} /dev/urandom | base64 -w 10000`
-    const producer = `kcat -P -b ${this.cluster.bootstrap.join()} -t ${topic} -X message.timeout.ms=${timeoutMs}`
-    return (await run('sh', ['-c', `${records} | ${producer}`], { deadlineMs: DEADLINE_MS })).code === 0
+  write(topic: string, bytes: number, timeoutMs?: number): Promise<boolean> {
+    return writeRandom(this.cluster, topic, bytes, timeoutMs)
   }
 
   /** Keeps writing, whatever Kafka responds. */
