@@ -18,11 +18,13 @@ export async function startSidecar(
   node: number,
   further: readonly string[] = [],
   main?: string,
+  ownPort?: number,
 ): Promise<Sidecar> {
   const { brokers, controllers, zookeepers, directory } = cluster
   const filesOf = (servers: readonly Server[]): readonly string[] => servers[node - 1]?.logFiles ?? []
   const { host = '127.0.0.1', namespace } = brokers[node - 1] ?? {}
-  const [port = sidecarPort] = namespace === undefined ? await freePorts(1) : []
+  const [defaultPort = sidecarPort] = namespace === undefined ? await freePorts(1) : []
+  const port = ownPort ?? defaultPort
   const flags = [
     ...[...filesOf(brokers), ...filesOf(controllers)].map((file) => `--logs.kafka=${file}`),
     ...filesOf(zookeepers).map((file) => `--logs.zookeeper=${file}`),
