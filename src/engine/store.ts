@@ -484,7 +484,7 @@ export class Store {
       at,
       isNeeded,
       adding,
-      mayLosePackets(history.lives, history.episodes, at.mono),
+      mayLosePackets(history.lives, history.episodes, fresh.liveness?.value.delayed, at.mono),
     )
     const { pods } = before
     const podRestarts =

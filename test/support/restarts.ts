@@ -19,7 +19,9 @@ interface Observation {
   /** Brokers that do not answer the exporter. */
   readonly silent?: Readonly<Record<number, FailureReason>>
   /** The brokers with a late response among their last probes. */
-  readonly slow?: readonly number[]
+  readonly slow?: readonly number[] | undefined
+  /** The brokers with many slightly delayed probes, as on a link that loses packets. */
+  readonly delayed?: readonly number[] | undefined
   /** Brokers that Kafka does not list, and that are therefore in no ISR. */
   readonly unlisted?: readonly number[]
   /** Brokers that are listed, but in no ISR. */
@@ -57,7 +59,8 @@ export class Restarts extends TestStore {
     })
     const probe = (id: number) => (silent[id] ? down(silent[id]) : up({ brokerIds, controllerId, kraft: this.#kraft }))
     const slow = look.slow && new Map(look.slow.map((id) => [textOf(id), { probeMs: 20_000 }]))
-    this.pass(ms).receives('liveness', { ...liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }), slow })
+    const delayed = look.delayed && new Map(look.delayed.map((id) => [textOf(id), 10]))
+    this.pass(ms).receives('liveness', { ...liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }), slow, delayed })
     const metadata = topology({ brokers: brokerIds, controllerId, topics: { orders } })
     this.pass(1).receives('topology', metadata).receives('offsets', offsets(metadata, this.now.mono))
     return this.receives('reassignments', { access: 'granted', partitions: [] }).receives(

@@ -1,4 +1,5 @@
 /** Distinguishes a server's episodes from a fault of the exporter's own network or CPU, which affects all servers alike. */
+import type { Liveness } from '../../../model/facts/liveness.ts'
 import { lifecycleKey, type ServerLifecycle, type ServerLifecycles } from '../server-lifecycle/lifecycle.ts'
 import { pauseRule, type EpisodeRecords, type ServerEpisode } from './server-episodes.ts'
 
@@ -9,6 +10,12 @@ type ServerKey = Pick<ServerLifecycle, 'kind' | 'id'>
  * at random, while one slow response of each other broker must not excuse a broker that has hung for half a minute.
  */
 const alikeShare = 0.15
+
+/**
+ * How many servers must have been late, and how recently, to suggest that the exporter loses packets. Such a loss delays
+ * every connection again and again, while any busy server has a late response now and then.
+ */
+const packetLoss = { minServers: 2, windowMs: 60_000 }
 
 /**
  * Whether most other brokers, most other servers of this server's kind, or most of all other servers are affected alike
@@ -30,21 +37,25 @@ export function isOwnTrouble(
 }
 
 /**
- * Whether the exporter may be losing packets: some server has recently had an episode that only the exporter saw. The
- * current episode of an unresponsive server does not count, because it is the one to be explained.
+ * Whether the exporter may be losing packets: several servers have delayed probes, or have just had an episode that only
+ * the exporter saw. The current episode of an unresponsive server does not count, because it is the one to be explained.
  */
-export function mayLosePackets(lifecycles: ServerLifecycles, records: EpisodeRecords, now: number): boolean {
-  return [...records].some(([key, { episodes }]) => {
+export function mayLosePackets(
+  lifecycles: ServerLifecycles,
+  records: EpisodeRecords,
+  delayed: Liveness['delayed'],
+  now: number,
+): boolean {
+  const withEpisodes = [...records].filter(([key, { episodes }]) => {
     const ended = lifecycles.get(key)?.outage === undefined ? episodes : episodes.slice(0, -1)
-    return unconfirmedMs(ended, now) > 0
+    return unconfirmedMs(ended, now, packetLoss.windowMs) > 0
   })
+  return Math.max(withEpisodes.length, delayed?.size ?? 0) >= packetLoss.minServers
 }
 
 /** The length of the recent episodes that only the exporter saw. Exits are left out, because lost packets close no port. */
-export function unconfirmedMs(episodes: readonly ServerEpisode[], now: number): number {
+export function unconfirmedMs(episodes: readonly ServerEpisode[], now: number, windowMs = pauseRule.windowMs): number {
   return episodes
-    .filter(
-      ({ isConfirmed, symptom, until }) => !isConfirmed && symptom !== 'exited' && now - until < pauseRule.windowMs,
-    )
+    .filter(({ isConfirmed, symptom, until }) => !isConfirmed && symptom !== 'exited' && now - until < windowMs)
     .reduce((sum, { from, until }) => sum + until - from, 0)
 }

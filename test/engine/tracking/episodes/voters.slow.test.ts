@@ -11,6 +11,7 @@ interface Look {
   readonly hung?: readonly number[]
   readonly notServing?: number
   readonly slowBrokers?: readonly number[]
+  readonly delayed?: readonly number[]
 }
 
 /** Three brokers and three ZooKeeper servers, whose leader does not report its followers. */
@@ -26,13 +27,13 @@ class Ensemble extends Restarts {
     this.run(10)
   }
 
-  run(seconds: number, { hung = [], notServing: idle, slowBrokers }: Look = {}): this {
+  run(seconds: number, { hung = [], notServing: idle, slowBrokers, delayed }: Look = {}): this {
     const reports = [1, 2, 3].map((id) =>
       hung.includes(id) ? dead('hung') : id === idle ? notServing : id === 1 ? leads() : follows(),
     )
     const servers = new Map(reports.map((report, i) => [`${this.#prefix}${i + 1}:2181`, report]))
     for (let passed = 0; passed < seconds; passed += 2) {
-      this.poll(1_999, slowBrokers && { slow: slowBrokers })
+      this.poll(1_999, { slow: slowBrokers, delayed })
       this.receives('zookeeper', { ...ensemble(), addresses: [...servers.keys()], servers })
       this.#alerts = nextAlerts(this.#alerts, this.state, this.now)
       for (const name of this.firing) this.fired.add(name)
@@ -107,9 +108,48 @@ it("raises only the broker's alert for one host, also if the voter's episodes en
 it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
   ['two servers hang for 8 s, and nothing else was late', true, (cluster) => cluster.run(8, { hung: [1, 2] })],
   [
-    'two servers hang for 12 s after a late probe of a broker, and the third keeps serving',
+    'two servers hang for 8 s after a late probe of one broker',
+    true,
+    (cluster) => cluster.run(2, { slowBrokers: [3] }).run(8, { hung: [1, 2] }),
+  ],
+  [
+    'two servers hang for 8 s, over a minute after late probes of all brokers',
+    true,
+    (cluster) =>
+      cluster
+        .run(2, { slowBrokers: [1, 2, 3] })
+        .run(64)
+        .run(8, { hung: [1, 2] }),
+  ],
+  [
+    'two servers hang for 12 s after late probes of two brokers, and the third keeps serving',
     false,
-    (cluster) => cluster.run(2, { slowBrokers: [3] }).run(12, { hung: [1, 2] }),
+    (cluster) =>
+      cluster
+        .run(2, { slowBrokers: [2, 3] })
+        .run(30)
+        .run(12, { hung: [1, 2] }),
+  ],
+  [
+    'two servers hang for 12 s after two have hung in turn, and the third keeps serving',
+    false,
+    (cluster) =>
+      cluster
+        .run(4, { hung: [2] })
+        .run(10)
+        .run(4, { hung: [3] })
+        .run(10)
+        .run(12, { hung: [1, 2] }),
+  ],
+  [
+    'two servers hang for 8 s while many probes of one broker are delayed',
+    true,
+    (cluster) => cluster.run(8, { hung: [1, 2], delayed: [3] }),
+  ],
+  [
+    'two servers hang for 12 s while many probes of all brokers are delayed, and the third keeps serving',
+    false,
+    (cluster) => cluster.run(12, { hung: [1, 2], delayed: [1, 2, 3] }),
   ],
   [
     'the leader hangs, and each follower joins it now and then',
@@ -117,11 +157,11 @@ it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
     (cluster) => [2, 3, 2, 3].reduce((each, id) => each.run(4, { hung: [1, id] }).run(4, { hung: [1] }), cluster),
   ],
   [
-    'two servers hang after a late probe of a broker, and the third stops serving',
+    'two servers hang after late probes of two brokers, and the third stops serving',
     true,
     (cluster) =>
       cluster
-        .run(2, { slowBrokers: [3] })
+        .run(2, { slowBrokers: [2, 3] })
         .run(6, { hung: [1, 2] })
         .run(2, { hung: [1, 2], notServing: 3 }),
   ],
