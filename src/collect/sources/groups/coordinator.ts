@@ -15,6 +15,7 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import { membersJsonOf, type Group, type GroupType } from '../../../model/facts/groups.ts'
 import { clockStepMs, type Instant } from '../../../model/time/instant.ts'
 import { failed, success, type Result } from '../../../model/helpers/result.ts'
+import { sources } from '../../../model/sources.ts'
 import { time, valuesOf } from '../../../model/time/time-shift.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
@@ -50,6 +51,11 @@ const pollShare = 1 / 2
  * metadata of every member.
  */
 const maxDescribedPerPoll = 200
+/**
+ * How long a dormant group counts as Empty after its description. While ListGroups is paused, nothing else shows that the
+ * group has got members, and its next description can be hours away.
+ */
+const maxDormantAgeMs = sources.groups.pace.maxAgeMs
 
 /** A denied group is retried only after this delay, because each denial adds a line to the broker's authorizer log. */
 const deniedRetryMs = 300_000
@@ -163,7 +169,8 @@ export class Coordinator {
   #nextRequestIndex = 0
   readonly #commits: ResponseCache<CommitsResponse> = new Map()
   readonly #batches = new OffsetBatches()
-  readonly #described = new Map<string, Description>()
+  /** Group id -> its last description. `at` is when that arrived, in `mono` ms. */
+  readonly #described = new Map<string, Description & { readonly at: number }>()
   /** Counts polls, to rotate through the batches of groups to describe. */
   #polls = 0
   #lastPollMs = 0
@@ -274,6 +281,9 @@ export class Coordinator {
       const isDormant = !active.has(id) && (lastState === undefined || isEmptyState(lastState))
       return { id, type, protocolType, state: undefined, isDormant }
     })
+    const expiredAt = this.#setup.clock().mono - maxDormantAgeMs
+    for (const { id, isDormant } of this.#listed)
+      if (isDormant === true && (this.#described.get(id)?.at ?? Infinity) <= expiredAt) this.#described.delete(id)
     this.hasListedAll = false
     await beforeFetch?.()
     const described = this.#describe()
@@ -441,7 +451,8 @@ export class Coordinator {
         if (response === undefined) return
         // If the broker refuses to describe a group, store the group as unknown. Otherwise it would look new, and be
         // requested in every poll.
-        for (const id of ids) this.#described.set(id, response.get(id) ?? unknown)
+        const at = this.#setup.clock().mono
+        for (const id of ids) this.#described.set(id, { ...(response.get(id) ?? unknown), at })
       }),
     )
   }

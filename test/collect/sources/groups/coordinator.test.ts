@@ -40,10 +40,12 @@ async function coordinator() {
     return offsetFetchBody(version, groups)
   }
   const gates = new Gates()
+  let now = 1_000
+  const pass = (ms: number) => void (now += ms)
   const newSource = () =>
     new GroupsSource({
       connection: plain,
-      clock: () => ({ mono: 1_000, wall: 1_000 }),
+      clock: () => ({ mono: now, wall: now }),
       counters: new TestCounters(),
       pace: paceOf({ deadlineMs: longTimeoutMs }),
       wantsGroup: () => true,
@@ -67,7 +69,7 @@ async function coordinator() {
     source.close()
     source = newSource()
   }
-  return { members, poll, flood, reload }
+  return { members, poll, flood, reload, pass }
 }
 
 describe('while ListGroups is paused', () => {
@@ -104,5 +106,31 @@ describe('while ListGroups is paused', () => {
     expect(await poll('dead-1700')).toEqual(['Stable', 1])
     members.set('dead-1700', 2)
     expect(await poll('dead-1700')).toEqual(['Stable', 2])
+  })
+
+  it('a group is no longer shown as Empty once its description is as old as a stale fact', async () => {
+    const { members, poll, flood, pass } = await coordinator()
+    await poll()
+    flood()
+    expect(await poll('dead-1200')).toEqual(['Empty', 0])
+    members.set('dead-1200', 1)
+    const shown = []
+    for (let i = 0; i < 5; i++) {
+      pass(15_000)
+      shown.push((await poll('dead-1200'))?.[0])
+    }
+    expect(shown).toEqual(['Empty', 'Empty', undefined, undefined, 'Stable'])
+  })
+
+  it('a group whose consumers have left stays Empty, however long the pause lasts', async () => {
+    const { members, poll, flood, pass } = await coordinator()
+    await poll()
+    flood()
+    await poll()
+    members.set('live', 0)
+    for (let i = 0; i < 6; i++) {
+      pass(60_000)
+      expect(await poll()).toEqual(['Empty', 0])
+    }
   })
 })
