@@ -60,10 +60,9 @@ export function incidentOfAlert(
   alert: Alert,
   lastLinked: string | undefined,
 ): string | undefined {
-  if (alertRules[alert.name].isAboutDataLoss === true) return lastLinked ?? incidents.idOf(alert)
-  // These two link to an incident although they have advice of their own. Their episodes form an incident, which is
-  // closed between the episodes, so they link to the newest incident, open or not.
-  if (alert.name === 'KafkaBrokerCrashLooping' || alert.name === 'KafkaAcksAllWritesUnstable')
+  const { isAboutDataLoss, linksToNewestIncident } = alertRules[alert.name]
+  if (isAboutDataLoss === true) return lastLinked ?? incidents.idOf(alert)
+  if (linksToNewestIncident === true)
     return lastLinked ?? incidents.idOf(alert) ?? (alert.holds === true ? newestIncidentId(incidents) : undefined)
   if (!isFixedByNextSteps(alert.name)) return undefined
   const id = lastLinked ?? incidents.idOf(alert)

@@ -152,6 +152,11 @@ export interface Firing<Name extends string = string> {
    * a rolling restart, which must not be delayed.
    */
   readonly isRepairedByRestarts?: true
+  /**
+   * The alert links to the newest incident, open or not. Set this if the fault's episodes form an incident, which is closed
+   * between them.
+   */
+  readonly linksToNewestIncident?: true
 }
 
 /** What a healthy cluster means for an alert whose fault has been unknown for minutes. */

@@ -281,6 +281,7 @@ export const faultKinds = {
       agreement: 'any',
       ...ofProbedBroker,
       forMs: 15_000,
+      linksToNewestIncident: true,
     }),
   },
   /** A broker keeps pausing or restarting, each time too briefly for another kind to alert. */
@@ -735,6 +736,7 @@ export const faultKinds = {
       forMs: 90_000,
       isOver: 'reading',
       ifUnknown: whileStallsAreRead,
+      linksToNewestIncident: true,
     }),
   },
   /** Critical alerts still fire although their faults are over, because those faults may return. */
