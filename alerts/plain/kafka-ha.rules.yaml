@@ -619,10 +619,16 @@ groups:
   # Default wait: 5 min.
   # The alerts about groups keep the labels and the severity from group.limits. label_replace restores a team or owner that
   # a target's label has displaced, and sets the default severity.
+  # The part with [3d] keeps the alert after a restart without a state file, while the group is over its limit without consumers.
   - alert: KafkaConsumerGroupBehind
     expr: |-
       max without (alertname, routing_id, instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (label_replace(label_replace(label_replace(
         kafka_ha_alert_firing_text_id{alertname="KafkaConsumerGroupBehind"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaConsumerGroupBehind"}[5m])
+        or (
+          last_over_time(kafka_ha_alert_firing{alertname="KafkaConsumerGroupBehind"}[3d])
+          and on (job, namespace, cluster, kafka_cluster, consumergroup) last_over_time(kafka_ha_consumergroup_over_limit[5m]) == 1
+          unless on (job, namespace, cluster, kafka_cluster, consumergroup) present_over_time(kafka_ha_consumergroup_in_use[5m])
+        )
       , "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)"), "severity", "warning", "severity", "")) > 0
     labels: *from-group-limits
     annotations:
@@ -700,13 +706,17 @@ groups:
 - name: kafka-ha-exporter
   rules:
   # Fires when a target is down that had the series of an exporter within a week, or has kafka-ha in its job name.
+  # It then fires for as long as the target is down.
   # The first "unless" leaves out the target of a fleet's cluster while its process is down or does not list it.
   # The second allows 15 minutes during the cluster's maintenance, which may also stop the exporter's host.
   - alert: KafkaHaExporterDown
     expr: |-
-      up == 0 and on (job, namespace, instance) (present_over_time(kafka_ha_cluster_reachable[7d]) or up{job=~".*kafka-ha.*"})
+      up == 0 and on (job, namespace, instance) (
+        present_over_time(kafka_ha_cluster_reachable[7d]) or up{job=~".*kafka-ha.*"}
+        or present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h])
+      )
       unless (
-        up{kafka_cluster!=""} and on (job, namespace, instance) present_over_time(kafka_ha_clusters[7d])
+        up{kafka_cluster!=""} and on (job, namespace, instance) (present_over_time(kafka_ha_clusters[7d]) or up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster, instance) kafka_ha_cluster_configured
       )
       unless on (job, namespace, instance) (
@@ -766,6 +776,18 @@ groups:
         unless on (job, namespace, instance) present_over_time(kafka_ha_cluster_reachable[6h])
         unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
         unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
+      )
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+      or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
+        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
+        and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
+        unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
+      )
+      # The alert has fired, its job has had no running exporter for 6 hours, and an exporter's target still exists.
+      or on (job, namespace) group by (job, namespace, cluster, kafka_cluster) (
+        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
+        and on (job, namespace) (up == 0 and on (job, namespace, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
+        unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (job, namespace) max by (job, namespace) (up{job=~".*kafka-ha.*"} and up offset 2m) == 0 unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
@@ -847,17 +869,21 @@ groups:
       description: '{{ or $labels.kafka_cluster $labels.cluster $labels.job }}: The exporter at {{ $labels.instance }} does not save its state, so a restart can end its alerts early. Its log has the error.'
 
   # Fires when a consumer group is over its limit and was in use within 6 hours, but no running exporter has seen it in use.
-  # After a restart without a state file, an exporter takes such a group for abandoned, and fires no alert about it.
+  # After a restart without a state file, an exporter takes such a group for abandoned, and starts no alert about it.
+  # This alert fires until the group is within its limit or deleted, or an exporter has seen its consumers.
   - alert: KafkaHaGroupHistoryLost
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, consumergroup) (last_over_time(kafka_ha_consumergroup_over_limit[2m])) == 1
-      and min by (job, namespace, cluster, kafka_cluster, consumergroup) (last_over_time(kafka_ha_consumergroup_in_use[6h])) == 1
+      and (
+        min by (job, namespace, cluster, kafka_cluster, consumergroup) (last_over_time(kafka_ha_consumergroup_in_use[6h]))
+        or group by (job, namespace, cluster, kafka_cluster, consumergroup) (present_over_time(ALERTS{alertname="KafkaHaGroupHistoryLost",alertstate="firing"}[6h]))
+      ) == 1
       unless on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha_consumergroup_in_use
     for: 5m
     labels: *warning-exporter
     annotations:
       summary: A consumer group is over its limit, and an exporter has forgotten that it was in use.
-      description: '{{ or $labels.kafka_cluster $labels.cluster $labels.job }}: Consumer group {{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }} is over its limit, and has had no consumers since the exporter restarted without its state. No other alert fires for it. Check its consumers, and give the exporter a --state.file that outlasts a restart.'
+      description: '{{ or $labels.kafka_cluster $labels.cluster $labels.job }}: Consumer group {{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }} is over its limit, and has had no consumers since the exporter restarted without its state. The exporter starts no alert for it. Check its consumers, and give the exporter a --state.file that outlasts a restart.'
 
   # Fires when an exporter's last reload has failed.
   - alert: KafkaHaConfigReloadFailed

@@ -35,10 +35,22 @@ function withEntryLabels(expr: string): string {
   )
 }
 
+const ofConsumerGroup = `(${identityOf('KafkaConsumerGroupBehind')})`
+/**
+ * The last decision on a group that is still over its limit, and whose consumers no running exporter has seen. An exporter
+ * that restarts without a state file takes such a group for abandoned. The 3 days are those of `groupAbandonedAfterMs`.
+ */
+const ofForgottenGroup = `or (
+    last_over_time(kafka_ha_alert_firing{alertname="KafkaConsumerGroupBehind"}[3d])
+    and on ${ofConsumerGroup} last_over_time(kafka_ha_consumergroup_over_limit[${lookbackMinutes}m]) == 1
+    unless on ${ofConsumerGroup} present_over_time(kafka_ha_consumergroup_in_use[${lookbackMinutes}m])
+  )`
+
 /** The alerts that any exporter fires. The value is the id of an exporter's text, or 1 while no exporter has one. */
 function firing(name: AlertName): string {
   const ofAlert = `{alertname="${name}"}`
-  const series = `\n  kafka_ha_alert_firing_text_id${ofAlert} or last_over_time(kafka_ha_alert_firing${ofAlert}[${lookbackMinutes}m])\n`
+  const current = `kafka_ha_alert_firing_text_id${ofAlert} or last_over_time(kafka_ha_alert_firing${ofAlert}[${lookbackMinutes}m])`
+  const series = `\n  ${current}${name === 'KafkaConsumerGroupBehind' ? `\n  ${ofForgottenGroup}` : ''}\n`
   // Aggregate with `without` and not with `by`, because the names of the labels from the limits are not known here.
   return isRouted(name)
     ? `max without (alertname, routing_id, ${replica}) (${withDefaultLabels(withEntryLabels(series))}) > 0`
@@ -97,7 +109,8 @@ const comments: Readonly<Partial<Record<AlertName, string>>> = {
   KafkaHaBlind:
     'The last part is for an exporter whose probes have stalled, so that it decides nothing. Its value 0 has no text.',
   KafkaConsumerGroupBehind: `The alerts about groups keep the labels and the severity from group.limits. label_replace restores a team or owner that
-a target's label has displaced, and sets the default severity.`,
+a target's label has displaced, and sets the default severity.
+The part with [3d] keeps the alert after a restart without a state file, while the group is over its limit without consumers.`,
 }
 
 /** The labels that can have any character. */

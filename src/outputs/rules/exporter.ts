@@ -1,4 +1,5 @@
 /** The alerts about a running exporter. */
+import { fired } from './fired.ts'
 import { cluster, clusterName, group } from './placeholders.ts'
 import type { Alerting } from './rule.ts'
 
@@ -59,15 +60,19 @@ export const exporterRules: readonly Alerting[] = [
     alert: 'KafkaHaGroupHistoryLost',
     comment: `
       Fires when a consumer group is over its limit and was in use within 6 hours, but no running exporter has seen it in use.
-      After a restart without a state file, an exporter takes such a group for abandoned, and fires no alert about it.`,
+      After a restart without a state file, an exporter takes such a group for abandoned, and starts no alert about it.
+      This alert fires until the group is within its limit or deleted, or an exporter has seen its consumers.`,
     expr: `
       max by (${cluster}, consumergroup) (${recent('kafka_ha_consumergroup_over_limit')}) == 1
-      and min by (${cluster}, consumergroup) (last_over_time(kafka_ha_consumergroup_in_use[6h])) == 1
+      and (
+        min by (${cluster}, consumergroup) (last_over_time(kafka_ha_consumergroup_in_use[6h]))
+        or group by (${cluster}, consumergroup) (${fired('KafkaHaGroupHistoryLost')})
+      ) == 1
       unless on (${cluster}, consumergroup) kafka_ha_consumergroup_in_use`,
     for: '5m',
     ...warning,
     summary: 'A consumer group is over its limit, and an exporter has forgotten that it was in use.',
-    description: `${clusterName}: Consumer group ${group} is over its limit, and has had no consumers since the exporter restarted without its state. No other alert fires for it. Check its consumers, and give the exporter a --state.file that outlasts a restart.`,
+    description: `${clusterName}: Consumer group ${group} is over its limit, and has had no consumers since the exporter restarted without its state. The exporter starts no alert for it. Check its consumers, and give the exporter a --state.file that outlasts a restart.`,
   },
   {
     alert: 'KafkaHaConfigReloadFailed',

@@ -1,4 +1,5 @@
 /** The alerts about what only Prometheus knows: which exporters it scrapes, and which clusters no exporter watches. */
+import { fired } from './fired.ts'
 import { watchedClusters } from './lookups.ts'
 import { cluster, clusterName, exporter, missingReplicas, target } from './placeholders.ts'
 import type { Alerting } from './rule.ts'
@@ -20,12 +21,16 @@ export const targetRules: readonly Alerting[] = [
     alert: 'KafkaHaExporterDown',
     comment: `
       Fires when a target is down that had the series of an exporter within a week, or has kafka-ha in its job name.
+      It then fires for as long as the target is down.
       The first "unless" leaves out the target of a fleet's cluster while its process is down or does not list it.
       The second allows 15 minutes during the cluster's maintenance, which may also stop the exporter's host.`,
     expr: `
-      up == 0 and on (${exporter}, instance) (${seen(remembered)} or ${ofOurJob})
+      up == 0 and on (${exporter}, instance) (
+        ${seen(remembered)} or ${ofOurJob}
+        or ${fired('KafkaHaExporterDown')}
+      )
       unless (
-        up{kafka_cluster!=""} and on (${exporter}, instance) present_over_time(kafka_ha_clusters[${remembered}])
+        up{kafka_cluster!=""} and on (${exporter}, instance) (present_over_time(kafka_ha_clusters[${remembered}]) or up{kafka_cluster=""} == 0)
         unless on (${target}, instance) kafka_ha_cluster_configured
       )
       unless on (${exporter}, instance) (
@@ -86,6 +91,18 @@ export const targetRules: readonly Alerting[] = [
         unless on (${exporter}, instance) ${seen('6h')}
         unless on (${exporter}, cluster_id) ${identified('6h')}
         unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
+      )
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+      or on (${target}) group by (${cluster}) (
+        ${fired('KafkaHaNoExporter')}
+        and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
+        unless on (${target}) ${seen('6h')}
+      )
+      # The alert has fired, its job has had no running exporter for 6 hours, and an exporter's target still exists.
+      or on (${exporter}) group by (${cluster}) (
+        ${fired('KafkaHaNoExporter')}
+        and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})
+        unless on (${exporter}) ${seen('6h')}
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (${exporter}) max by (${exporter}) (${ofOurJob} and up offset 2m) == 0 unless on (${exporter}) ${seen('6h')}`,

@@ -52,7 +52,12 @@ describe('the rules', () => {
   })
 
   it('have nothing in which rulers differ', () => {
-    expect(printedRules()).not.toMatch(/record:|kafka_ha:|ALERTS|keep_firing_for|@/)
+    expect(printedRules()).not.toMatch(/record:|kafka_ha:|keep_firing_for|@/)
+  })
+
+  it('read ALERTS only to keep firing an alert that began because series were gone', () => {
+    const readers = rules.filter(({ expr }) => expr.includes('ALERTS')).map(({ alert }) => alert)
+    expect(readers.toSorted()).toEqual(['KafkaHaExporterDown', 'KafkaHaGroupHistoryLost', 'KafkaHaNoExporter'])
   })
 
   it('are the plain rules with two more lines for each alert that the exporter decides', () => {

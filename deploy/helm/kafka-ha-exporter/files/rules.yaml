@@ -1113,6 +1113,11 @@ groups:
           expr: |-
             max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaConsumerGroupBehind"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[5m])
+              or (
+                last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[3d])
+                and on (@cluster@, consumergroup) last_over_time(kafka_ha_consumergroup_over_limit@{selector}@[5m]) == 1
+                unless on (@cluster@, consumergroup) present_over_time(kafka_ha_consumergroup_in_use@{selector}@[5m])
+              )
             , "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
             unless on (@cluster@, consumergroup) max by (@cluster@, consumergroup) (kafka_ha_alert_state{@selector,@alertname="KafkaConsumerGroupBehind"} or last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaConsumerGroupBehind"}[2m]) > 0) == 0
             unless on (@cluster@, consumergroup) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaConsumerGroupBehind"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[2m]) == 1)
@@ -1130,6 +1135,11 @@ groups:
           plainExpr: |-
             max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaConsumerGroupBehind"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[5m])
+              or (
+                last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[3d])
+                and on (@cluster@, consumergroup) last_over_time(kafka_ha_consumergroup_over_limit@{selector}@[5m]) == 1
+                unless on (@cluster@, consumergroup) present_over_time(kafka_ha_consumergroup_in_use@{selector}@[5m])
+              )
             , "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
         - alert: KafkaRecordsLost
           expr: |-
@@ -1223,9 +1233,12 @@ groups:
       rules:
         - alert: KafkaHaExporterDown
           expr: |-
-            up@{selector}@ == 0 and on (@exporter@, instance) (present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) or up{@selector,@job=~".*kafka-ha.*"})
+            up@{selector}@ == 0 and on (@exporter@, instance) (
+              present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) or up{@selector,@job=~".*kafka-ha.*"}
+              or present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h])
+            )
             unless (
-              up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) present_over_time(kafka_ha_clusters@{selector}@[7d])
+              up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) (present_over_time(kafka_ha_clusters@{selector}@[7d]) or up{@selector,@kafka_cluster=""} == 0)
               unless on (@target@, instance) kafka_ha_cluster_configured@{selector}@
             )
             unless on (@exporter@, instance) (
@@ -1284,6 +1297,18 @@ groups:
               unless on (@exporter@, instance) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
               unless on (@exporter@, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h])
               unless on (@exporter@) present_over_time(kafka_ha_clusters@{selector}@[6h])
+            )
+            # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+            or on (@target@) group by (@cluster@) (
+              present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
+              and on (@target@) (up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) up{@selector,@kafka_cluster=""} == 0)
+              unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+            )
+            # The alert has fired, its job has had no running exporter for 6 hours, and an exporter's target still exists.
+            or on (@exporter@) group by (@cluster@) (
+              present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
+              and on (@exporter@) (up@{selector}@ == 0 and on (@exporter@, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
+              unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
             )
             # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
             or on (@exporter@) max by (@exporter@) (up{@selector,@job=~".*kafka-ha.*"} and up@{selector}@ offset 2m) == 0 unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
@@ -1366,7 +1391,10 @@ groups:
         - alert: KafkaHaGroupHistoryLost
           expr: |-
             max by (@cluster@, consumergroup) (last_over_time(kafka_ha_consumergroup_over_limit@{selector}@[2m])) == 1
-            and min by (@cluster@, consumergroup) (last_over_time(kafka_ha_consumergroup_in_use@{selector}@[6h])) == 1
+            and (
+              min by (@cluster@, consumergroup) (last_over_time(kafka_ha_consumergroup_in_use@{selector}@[6h]))
+              or group by (@cluster@, consumergroup) (present_over_time(ALERTS{alertname="KafkaHaGroupHistoryLost",alertstate="firing"}[6h]))
+            ) == 1
             unless on (@cluster@, consumergroup) kafka_ha_consumergroup_in_use@{selector}@
           for: 5m
           labels:
@@ -1374,7 +1402,7 @@ groups:
             component: exporter
           annotations:
             summary: A consumer group is over its limit, and an exporter has forgotten that it was in use.
-            description: '{{ or @names@ }}: Consumer group {{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }} is over its limit, and has had no consumers since the exporter restarted without its state. No other alert fires for it. Check its consumers, and give the exporter a --state.file that outlasts a restart.'
+            description: '{{ or @names@ }}: Consumer group {{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }} is over its limit, and has had no consumers since the exporter restarted without its state. The exporter starts no alert for it. Check its consumers, and give the exporter a --state.file that outlasts a restart.'
         - alert: KafkaHaConfigReloadFailed
           expr: min by (@cluster@, instance) (last_over_time(kafka_ha_config_last_reload_successful@{selector}@[2m])) == 0
           for: 5m
