@@ -61,7 +61,7 @@ export async function run(drill: Drill, linesPerSecond: number, seconds: number)
     let reader = read()
     await reader.waitForOutput('reading')
     const settings = [drill.style, linesPerSecond, seconds, drill.rotateEveryMs].map(String)
-    const writer = child('writer', join(logs, 'server.log'), ...settings)
+    const writer = child('writer', join(logs, 'server.log'), received, ...settings)
     await waitForFirstLine(received)
     await writer.waitForExit((seconds * 1000) / 3, false)
     if (drill.disturb === 'pause') {

@@ -5,6 +5,7 @@ import {
   existsSync,
   ftruncateSync,
   openSync,
+  readFileSync,
   renameSync,
   unlinkSync,
   writeFileSync,
@@ -24,6 +25,8 @@ interface Rotating {
   readonly writeOn: (ms: number) => Promise<void>
   /** Stops writing for this long. */
   readonly pause: (ms: number) => Promise<void>
+  /** Whether the reader has received the first line of the current file. */
+  readonly isBeingRead: () => boolean
 }
 
 /** Rotates the log, and returns the file descriptor to write to from now on. */
@@ -70,7 +73,10 @@ const styles: Readonly<Record<string, Style>> = {
     ftruncateSync(fd)
     return fd
   },
-  unlink: ({ path, fd }) => {
+  // Wait until the reader has opened the file, because no reader can find a file that is already deleted.
+  unlink: async ({ path, fd, writeOn, isBeingRead }) => {
+    do await writeOn(50)
+    while (!isBeingRead())
     unlinkSync(path)
     return reopen(fd, path)
   },
@@ -97,8 +103,8 @@ function reopen(fd: number, path: string): number {
   return openSync(path, 'a')
 }
 
-// Runs as a child process: writer.ts PATH STYLE LINES_PER_SECOND SECONDS ROTATE_EVERY_MS
-const [path = '', style = '', rate = '', seconds = '', rotateEvery = ''] = process.argv.slice(2)
+// Runs as a child process: writer.ts PATH RECEIVED STYLE LINES_PER_SECOND SECONDS ROTATE_EVERY_MS
+const [path = '', received = '', style = '', rate = '', seconds = '', rotateEvery = ''] = process.argv.slice(2)
 const rotate = styles[style]
 if (rotate === undefined) throw new Error(`no style ${style}`)
 
@@ -136,8 +142,10 @@ async function pause(ms: number): Promise<void> {
 }
 
 for (let rotation = 1; performance.now() - started < Number(seconds) * 1000; rotation++) {
+  const firstLine = `${lineOf(written)}\n`
+  const isBeingRead = (): boolean => readFileSync(received).includes(firstLine)
   await writeOn(Number(rotateEvery))
-  fd = await rotate({ path, rotation, fd, writeOn, pause })
+  fd = await rotate({ path, rotation, fd, writeOn, pause, isBeingRead })
 }
 await writeOn(50)
 process.stdout.write(`${written}\n`)
