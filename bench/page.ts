@@ -1,36 +1,51 @@
 /** `npm run bench -- page`: the time and size of each page for 100 brokers and 100,000 partitions. */
-import { parseArgs } from 'node:util'
+import { z } from 'zod'
 import type { Groups } from '../src/model/facts/groups.ts'
 import { groupsOf } from '../testbed/scenes/consumer-groups.ts'
 import { brokersOfAThird, hugeCluster } from '../testbed/scenes/page-scenes.ts'
 import { median } from './figures.ts'
+import { count, positive, readOptions } from './options.ts'
+import { timeEveryRoute } from './page/every-route.ts'
+import { asPolled, shapedCluster, shapes } from './page/shapes.ts'
 import { startTimedServer } from './timed-server.ts'
 
 const help = `The server's CPU time and the size of each page for a simulated cluster of 100 brokers and 100,000
-partitions: when it is calm, with one broker down, and with a third of the partitions offline.
+partitions: when it is calm, with one broker down, and with a third of the partitions offline. With --partitions, the same for
+every route, with gzip, on clusters of several shapes: when they are calm, and with a third of the brokers down.
 
   npm run bench -- page [--topics N] [--groups N] [--requests N] [--check]
+  npm run bench -- page --partitions 6000,60000 [--shapes LIST] [--requests N]
 
-  --topics N     must divide 100000, default 2000
-  --groups N     consumer groups with 5 committed offsets each, default 20000
-  --requests N   for each page, with a poll of every source before each round, default 15
-  --check        exit code 1 if a page's median CPU time exceeds 50 ms, or its size 200 kB
+  --topics N         must divide 100000, default 2000
+  --groups N         consumer groups with 5 committed offsets each, default 20000
+  --requests N       for each page, with a poll of every source before each round, default 15
+  --check            exit code 1 if a page's median CPU time exceeds 50 ms, or its size 200 kB
+  --partitions LIST  multiples of 300
+  --shapes LIST      default all: ${Object.keys(shapes).join(', ')}
   --help`
 
 const budget = { ms: 50, bytes: 200_000 }
 
-const { values } = parseArgs({
-  options: {
-    topics: { type: 'string', default: '2000' },
-    groups: { type: 'string', default: '20000' },
-    requests: { type: 'string', default: '15' },
-    check: { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
-  },
-})
+const shapeName = z.enum(Object.keys(shapes) as (keyof typeof shapes)[])
+const values = readOptions(
+  help,
+  z.object({
+    topics: positive.int().default(2_000),
+    groups: count.default(20_000),
+    requests: positive.int().default(15),
+    check: z.boolean().default(false),
+    partitions: z.array(positive.multipleOf(300)).default([]),
+    shapes: z.array(shapeName).default(shapeName.options),
+  }),
+)
 
-if (values.help) console.log(help)
-else await bench(Number(values.topics), Number(values.groups), Number(values.requests))
+if (values.partitions.length === 0) await bench(values.topics, values.groups, values.requests)
+for (const partitions of values.partitions) {
+  for (const name of values.shapes) {
+    const table = await timeEveryRoute(shapedCluster(partitions, shapes[name](partitions)), values.requests)
+    console.log(`\n${partitions} partitions, ${name}\n${table}`)
+  }
+}
 
 async function bench(topics: number, groups: number, requests: number): Promise<void> {
   const { cluster, deps } = hugeCluster(topics)
@@ -65,12 +80,7 @@ function manyGroups(length: number, nowMs: number): Groups {
     const offset = { lag: index % 7, ageMs: index % 100 === 50 ? 90_000 + index : -3_600_000, leader: broker }
     return { id: `service-${index}`, coordinator: broker, offsets: Array.from({ length: 5 }, () => offset) }
   })
-  const fact = groupsOf(specs, nowMs)
-  // Object literals, as the source builds them. The fixture's spreads give each group a hidden class of its own.
-  const groups = fact.groups.map(({ id, type, state, members, coordinator }) => {
-    return { id, type, state, members, coordinator }
-  })
-  return { ...fact, groups, knownIds: fact.commits.layout.ids }
+  return asPolled(groupsOf(specs, nowMs))
 }
 
 interface Measured {

@@ -13,8 +13,8 @@ export interface TimedServer {
   /** The server's CPU time for one request, and the body's size on the wire. Rejects on another status. */
   readonly request: (
     path: string,
-    options?: { readonly status?: number; readonly encoding?: 'gzip' | 'identity' },
-  ) => Promise<{ readonly ms: number; readonly bytes: number }>
+    options?: { readonly status?: number | 'any'; readonly encoding?: 'gzip' | 'identity' },
+  ) => Promise<{ readonly ms: number; readonly bytes: number; readonly status: number }>
   /** The user and system time of a subcommand that asks this server, and its output. Needs bash. */
   readonly command: (
     ...args: string[]
@@ -37,11 +37,14 @@ export async function startTimedServer(deps: Omit<Parameters<typeof routes>[0], 
   return {
     async request(path, { status = 200, encoding = 'gzip' } = {}) {
       // Uses `node:http`, because `fetch` would decompress the body.
-      const sent = get(url + path, { headers: { 'Accept-Encoding': encoding }, signal: AbortSignal.timeout(timeoutMs) })
+      // No connection is reused, because the server may close an idle one during a long simulation.
+      const headers = { 'Accept-Encoding': encoding }
+      const sent = get(url + path, { headers, agent: false, signal: AbortSignal.timeout(timeoutMs) })
       const [response] = (await once(sent, 'response')) as [IncomingMessage]
-      if (response.statusCode !== status) throw new Error(`${path} responded with ${response.statusCode}`)
+      const { statusCode = 0 } = response
+      if (status !== 'any' && statusCode !== status) throw new Error(`${path} responded with ${statusCode}`)
       const { length: bytes } = await buffer(response)
-      return { ms: await serverMs, bytes }
+      return { ms: await serverMs, bytes, status: statusCode }
     },
     command: (...args) => timeCommand([process.execPath, 'dist/main.js', ...args, url]),
     stop: () => server.stop(0),
