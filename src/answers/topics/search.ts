@@ -9,7 +9,7 @@ import { groupListOf, type GroupVerdict } from '../status/groups.ts'
 import { brokerOverview, type NodeOverview } from '../status/overview-nodes.ts'
 import { matching, nearestNames } from './names.ts'
 import type { TopicSummary } from './topic-json.ts'
-import { isListed, topicGaps, topicSummaryOf, type WantsTopic } from './topic-list.ts'
+import { isListed, topicGaps, summarizeTopic, type WantsTopic } from './topic-list.ts'
 
 export type SearchKind = 'topics' | 'groups' | 'brokers'
 
@@ -49,7 +49,7 @@ export function search(state: State, { text, wantsTopic, perPage, pageOfKind }: 
   const excluded =
     named.length > listed.length ? ['--topic.filter or --topic.exclude leaves out topics that match.'] : []
   return {
-    topics: { ...topics, items: topics.items.map((topic) => topicSummaryOf(state, judgeTopic(state, topic))) },
+    topics: { ...topics, items: topics.items.map((topic) => summarizeTopic(state, topic)) },
     groups,
     brokers: { ...brokers, items: brokers.items.flatMap((id) => brokerOverview(state, id) ?? []) },
     total,

@@ -33,9 +33,15 @@ export function topicFiltersOf(query: URLSearchParams): TopicFilters {
   return { text: query.get('q'), broker: query.get('broker'), risk: query.get('risk') }
 }
 
+/** What the list needs of a verdict. Keeping the whole verdicts of 60,000 topics would take longer than judging them. */
+export interface RankedTopic extends Pick<TopicVerdict, 'topic' | 'level'> {
+  readonly failingReads: number
+  readonly failingWrites: number
+}
+
 export interface TopicList {
   /** Worst first, and then by name. undefined before the first metadata. */
-  readonly topics: readonly TopicVerdict[] | undefined
+  readonly topics: readonly RankedTopic[] | undefined
   /** Why topics may be missing from the list, as sentences. */
   readonly gaps: readonly string[]
 }
@@ -45,16 +51,20 @@ export function topicListOf(state: State, wantsTopic: WantsTopic, filters: Topic
   if (partitions === undefined) return { topics: undefined, gaps: topicGaps(state) }
   const all = filtered(state, filters)
     .filter(({ first }) => !isCanary(partitions, first))
-    .map((topic) => judgeTopic(state, topic))
+    .map((topic) => ranked(judgeTopic(state, topic)))
   // The page of risks names excluded topics too, and links here for the rest of its list.
-  const listed = all.filter((verdict) => filters.risk !== null || isListed(verdict, wantsTopic))
+  const listed = all.filter((each) => filters.risk !== null || isListed(each, wantsTopic))
   const excluded = all.length - listed.length
   const note = `Left out by --topic.filter or --topic.exclude, and not known to be affected: ${excluded} of ${all.length}.`
   return { topics: listed.sort(worstFirst), gaps: [...topicGaps(state), ...(excluded > 0 ? [note] : [])] }
 }
 
+function ranked({ topic, level, reads, writes }: TopicVerdict): RankedTopic {
+  return { topic, level, failingReads: reads.failing, failingWrites: writes.failing }
+}
+
 /** As in the metrics, the topic filter hides no unhealthy topic. */
-export function isListed({ topic, level }: TopicVerdict, wantsTopic: WantsTopic): boolean {
+export function isListed({ topic, level }: Pick<TopicVerdict, 'topic' | 'level'>, wantsTopic: WantsTopic): boolean {
   return level === 'critical' || level === 'warning' || wantsTopic(topic.name)
 }
 
@@ -72,12 +82,12 @@ function filtered(state: State, { text, broker, risk }: TopicFilters): readonly 
 }
 
 /** The applications' topics come before internal ones. The sort is stable, so equal topics stay in their order. */
-function worstFirst(a: TopicVerdict, b: TopicVerdict): number {
+function worstFirst(a: RankedTopic, b: RankedTopic): number {
   return (
-    topicLevels.indexOf(a.level) - topicLevels.indexOf(b.level) ||
+    (a.level === b.level ? 0 : topicLevels.indexOf(a.level) - topicLevels.indexOf(b.level)) ||
     Number(a.topic.internal) - Number(b.topic.internal) ||
-    b.reads.failing - a.reads.failing ||
-    b.writes.failing - a.writes.failing
+    b.failingReads - a.failingReads ||
+    b.failingWrites - a.failingWrites
   )
 }
 
@@ -89,6 +99,10 @@ export function topicGaps(state: State): readonly string[] {
     !areLeadersCurrent(state) && 'The exporter has no current metadata, and knows only the topics that it saw last.',
     (hidesTopics || (access.hiddenTopics ?? 0) > 0) && 'ACLs may hide topics from the exporter.',
   ].filter((gap) => gap !== false)
+}
+
+export function summarizeTopic(state: State, topic: Topic): TopicSummary {
+  return topicSummaryOf(state, judgeTopic(state, topic))
 }
 
 export function topicSummaryOf(state: State, verdict: TopicVerdict): TopicSummary {

@@ -156,12 +156,15 @@ function isReadProven(evidence: Evidence, row: number): boolean {
   return !isCanary(table, row) && !mayBeOffline && isLeaderProven(evidence, row)
 }
 
+const noneAffected: TopicAccess['affected'] = new Map()
+
 /** `topic` is one of the judgement's partition table. */
 export function topicAccess(situation: Situation, { first, count }: Topic): TopicAccess {
   const evidence = evidenceOf(situation)
   const numbers = situation.judgement.partitions?.layout.partition
-  const affected = new Map<PartitionState, number[]>()
-  const [writes, reads] = [new Tally(), new Tally()]
+  let affected: Map<PartitionState, number[]> | undefined
+  const writes = new Tally()
+  const reads = new Tally()
   let unknownCause: UnknownCause | undefined = evidence === undefined ? 'stale' : undefined
   for (let row = first; row < first + count; row++) {
     const state = evidence === undefined ? 'unknown' : stateAt(evidence, row)
@@ -171,10 +174,11 @@ export function topicAccess(situation: Situation, { first, count }: Topic): Topi
     if (state !== 'unknown' && isUnusable(evidence?.health.state[row])) reads.failing++
     else if (evidence !== undefined && isReadProven(evidence, row)) reads.working++
     if (state === 'ok') continue
+    affected ??= new Map()
     if (!affected.has(state)) affected.set(state, [])
     affected.get(state)?.push(numbers?.[row] ?? -1)
   }
-  return { writes: writes.of(count), reads: reads.of(count), affected, unknownCause }
+  return { writes: writes.of(count), reads: reads.of(count), affected: affected ?? noneAffected, unknownCause }
 }
 
 class Tally {

@@ -2,7 +2,7 @@
 import type { RequestHandler } from 'express'
 import type { Status } from '../../../answers/status/status-json.ts'
 import type { TopicStatus, TopicSummary, UnknownTopic } from '../../../answers/topics/topic-json.ts'
-import { topicFiltersOf, topicListOf, topicSummaryOf } from '../../../answers/topics/topic-list.ts'
+import { summarizeTopic, topicFiltersOf, topicListOf } from '../../../answers/topics/topic-list.ts'
 import { topicStatusOf } from '../../../answers/topics/topic-status.ts'
 import { pageOf } from '../../../model/helpers/paging.ts'
 import type { Category } from '../../../model/records/incident.ts'
@@ -108,6 +108,6 @@ export function topicListJson(deps: WebDeps, query: URLSearchParams): TopicListJ
   const state = deps.state()
   const { topics, gaps } = topicListOf(state, deps.wantsTopic, topicFiltersOf(query))
   const { items, total, end } = pageOf(topics ?? [], itemsPerPage, query.get('page'))
-  const summaries = topics && items.map((verdict) => topicSummaryOf(state, verdict))
+  const summaries = topics && items.map(({ topic }) => summarizeTopic(state, topic))
   return { time: iso(state.at.wall), topics: summaries, moreTopics: total - end, gaps }
 }

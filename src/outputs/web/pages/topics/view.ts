@@ -2,10 +2,10 @@
 import type { Status } from '../../../../answers/status/status-json.ts'
 import type { TopicLevel } from '../../../../answers/topics/topic-json.ts'
 import {
+  summarizeTopic,
   topicFiltersOf,
   topicLevels,
   topicListOf,
-  topicSummaryOf,
   type TopicFilters,
 } from '../../../../answers/topics/topic-list.ts'
 import { pageOf } from '../../../../model/helpers/paging.ts'
@@ -44,7 +44,7 @@ export function topicsView(deps: WebDeps, status: Status, links: Links, query: U
     )
   })
   const page = pageOf(topics ?? [], topicsPerPage, query.get('page'))
-  const rows = page.items.map((verdict) => topicSummaryOf(state, verdict))
+  const rows = page.items.map(({ topic }) => summarizeTopic(state, topic))
   const list =
     rows.length === 0
       ? markup`<p>${isFiltered ? 'No topic matches.' : 'There is no topic to show.'}</p>`
