@@ -235,7 +235,7 @@ function judgePremises(
         ? without(situation, question)
         : noEffects
     return premises.flatMap(([name, check]) => {
-      const evidence = check({ ...question, effects, isByRack })
+      const evidence = check({ effects, isByRack, ...question })
       return evidence === undefined ? [] : [{ name, ...evidence }]
     })
   }

@@ -37,7 +37,7 @@ export function subjectOf(
     if (layout.topicOf[row] === lastTopic) continue
     lastTopic = layout.topicOf[row]
     topics++
-    total += layout.topics[lastTopic ?? -1]?.count ?? 0
+    if (withTotal) total += layout.topics[lastTopic ?? -1]?.count ?? 0
   }
   const name = layout.topics[layout.topicOf[first] ?? -1]?.name ?? ''
   if (number === 1) return { text: `partition ${name}-${layout.partition[first] ?? 0}`, count: 1 }

@@ -56,16 +56,19 @@ export function newestOf(
   isUsable: (reading: HighWatermarks, from: number, row: number) => boolean = () => true,
 ): HighWatermarks {
   const { latest, answeredBy, observedAt } = lastKnown(undefined, layout)
-  const newest = { layout, latest, answeredBy, observedAt, requestedAt: observedAt.slice() }
+  const requestedAt = observedAt.slice()
   for (const reading of readings) {
     if (reading === undefined) continue
-    mapRows(reading.layout, layout).forEach((from, row) => {
+    const rows = mapRows(reading.layout, layout)
+    for (let row = 0; row < rows.length; row++) {
+      const from = rows[row] ?? -1
       const isNewer = (reading.observedAt[from] ?? -Infinity) > (observedAt[row] ?? Infinity)
-      if (!isNewer || !isUsable(reading, from, row)) return
-      for (const column of columns) newest[column][row] = reading[column][from] ?? Number.NaN
-    })
+      if (!isNewer || !isUsable(reading, from, row)) continue
+      latest[row] = reading.latest[from] ?? Number.NaN
+      answeredBy[row] = reading.answeredBy[from] ?? Number.NaN
+      observedAt[row] = reading.observedAt[from] ?? Number.NaN
+      requestedAt[row] = reading.requestedAt[from] ?? Number.NaN
+    }
   }
-  return newest
+  return { layout, latest, answeredBy, observedAt, requestedAt }
 }
-
-const columns = ['latest', 'answeredBy', 'observedAt', 'requestedAt'] as const

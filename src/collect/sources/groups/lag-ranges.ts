@@ -60,12 +60,16 @@ export function* lagRanges(readings: Readings): Generator<undefined, LagRanges> 
   for (let row = 0; row < layout.groupOf.length; row++) {
     if (row > 0 && row % rowsPerSlice === 0) yield
     const range = Number.isNaN(committed[row]) ? undefined : rangeAt(row)
-    if (range !== undefined) for (const name of rangeColumns) ranges[name][row] = range[name]
+    if (range === undefined) continue
+    ranges.min[row] = range.min
+    ranges.max[row] = range.max
+    ranges.measured[row] = range.measured
+    ranges.readAt[row] = range.readAt
+    ranges.ageMarginMs[row] = range.ageMarginMs
   }
   return ranges
 }
 
-const rangeColumns = ['min', 'max', 'measured', 'readAt', 'ageMarginMs'] as const
 const at = (column: ArrayLike<number> | undefined, index = -1): number => column?.[index] ?? Number.NaN
 
 /** What the readings show of one row. */

@@ -78,7 +78,7 @@ export function holdLag(
     if (!lacksLag(row) && ranges !== undefined) {
       const rough = roughLag(ranges, polledRow, polledLagSeconds(poll, polledRow), last)
       seconds[row] = polledSeconds[polledRow] = rough.seconds
-      held = { ...rough, end: (committed[row] ?? Number.NaN) + rough.lag }
+      held = { lag: rough.lag, readAt: rough.readAt, end: (committed[row] ?? Number.NaN) + rough.lag }
     } else {
       seconds[row] = last?.seconds ?? Number.NaN
       held = unmeasured(row, group, last)
@@ -102,7 +102,7 @@ function endAt(offsets: HeldOffsets, row: number): End | undefined {
  * them.
  */
 function sameLag(committed: number, last: Lag): Lag {
-  return { ...last, committed, end: last.end + committed - last.committed }
+  return { committed, lag: last.lag, end: last.end + committed - last.committed, readAt: last.readAt }
 }
 
 function countLag(committed: number, last: Lag | undefined, ofPartition: End | undefined): Lag | undefined {

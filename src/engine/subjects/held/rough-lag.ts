@@ -31,13 +31,14 @@ export function roughLag(
   minSeconds: number,
   last: ExportedLag | undefined,
 ): ExportedLag {
-  const valueOf = (column: Float64Array): number => column[row] ?? Number.NaN
-  const [measured, marginMs, readAt] = [valueOf(ranges.measured), valueOf(ranges.ageMarginMs), valueOf(ranges.readAt)]
+  const measured = ranges.measured[row] ?? Number.NaN
+  const marginMs = ranges.ageMarginMs[row] ?? Number.NaN
+  const readAt = ranges.readAt[row] ?? Number.NaN
   if (measured === 0 && minSeconds === 0) return { lag: 0, seconds: 0, readAt }
   const maxSeconds = minSeconds + marginMs / 1_000
   const holdsLag = Number.isNaN(measured)
   const holdsSeconds = !Number.isNaN(minSeconds) && !isCloseEnough(1_000 * minSeconds, marginMs, marginMs)
-  const lag = holdsLag ? within(last?.lag, valueOf(ranges.min), valueOf(ranges.max)) : measured
+  const lag = holdsLag ? within(last?.lag, ranges.min[row] ?? Number.NaN, ranges.max[row] ?? Number.NaN) : measured
   const seconds = holdsSeconds ? within(last?.seconds, minSeconds, maxSeconds) : (minSeconds + maxSeconds) / 2
   const isHeld = holdsLag || (holdsSeconds && !Number.isNaN(seconds))
   return { lag, seconds, readAt: isHeld ? Math.min(readAt, last?.readAt ?? readAt) : readAt }

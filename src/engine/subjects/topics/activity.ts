@@ -51,8 +51,10 @@ export function nextActivity(
   for (let t = 0; t < topics.length; t++) {
     const topic = topics[t]
     if (topic === undefined) continue
-    const [end, last = Number.NaN] = [endOf(offsets, topic), ends[t]]
-    const [gapMs, wasRead] = [at.mono - (readAt[t] ?? Number.NaN), isRead[t] === 1]
+    const end = endOf(offsets, topic)
+    const last = ends[t] ?? Number.NaN
+    const gapMs = at.mono - (readAt[t] ?? Number.NaN)
+    const wasRead = isRead[t] === 1
     isRead[t] = Number(!Number.isNaN(end))
     if (Number.isNaN(end)) continue
     if (end > last) lastRecordAt[t] = gapMs <= maxDatingGapMs ? now.wall : Number.NaN

@@ -72,7 +72,7 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
       for (const candidate of candidatesOf(rule, conditions, alerts, situation)) {
         const { name, labels, condition } = candidate
         const isOpen = rule.lingers !== undefined && wasFiring(before, candidate, agreement)
-        const state = stateOf(rule, { ...candidate, isOpen }, situation, waits.get(name))
+        const state = stateOf(rule, { isOpen, ...candidate }, situation, waits.get(name))
         if (state === undefined && !isRefutedByHealth(situation, candidate)) unchecked.add(name)
         if (state !== undefined && isWhole(rule, labels))
           known.push({
@@ -107,8 +107,8 @@ function justEndedCauses({ alerts }: Decisions): readonly Alert[] {
 }
 
 interface Candidate extends AlertSubject {
-  readonly condition?: AlertCondition
-  readonly alert?: Alert
+  readonly condition?: AlertCondition | undefined
+  readonly alert?: Alert | undefined
   /** The alert can linger, and Prometheus has not resolved it. If its fault returns, it need not wait again. */
   readonly isOpen?: boolean
 }
@@ -137,9 +137,10 @@ function candidatesOf(
     return [{ broker: String(id) }, ...dirs.map((path) => ({ broker: String(id), log_dir: path }))]
   })
   const candidates = new Map<string, Candidate>()
-  const add = (labels: FaultSubject, more?: Pick<Candidate, 'condition' | 'alert'>): void => {
+  const add = (labels: FaultSubject, { condition, alert }: Pick<Candidate, 'condition' | 'alert'> = {}): void => {
     const key = alertKeyOf({ name, labels })
-    candidates.set(key, { ...candidates.get(key), name, labels, ...more })
+    const known = candidates.get(key)
+    candidates.set(key, { name, labels, condition: condition ?? known?.condition, alert: alert ?? known?.alert })
   }
   for (const labels of [{}, ...ofBrokers]) add(labels)
   for (const condition of conditions) if (condition.name === name) add(condition.labels, { condition })

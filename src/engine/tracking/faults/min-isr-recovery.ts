@@ -39,10 +39,11 @@ export function withReplicaIn(
 ): readonly number[] {
   const { leader, replicas } = history.partitions?.partitions ?? {}
   if (leader === undefined || replicas === undefined || isAffected === undefined) return ids
-  const found = new Set<number | undefined>()
-  for (let row = 0; row < leader.length; row++) {
+  const notFound = new Set<number | undefined>(ids)
+  for (let row = 0; row < leader.length && notFound.size > 0; row++) {
     if (!isAffected(row)) continue
-    for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++) found.add(replicas.values[i])
+    for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++)
+      notFound.delete(replicas.values[i])
   }
-  return ids.filter((id) => found.has(id))
+  return ids.filter((id) => !notFound.has(id))
 }
