@@ -26,6 +26,8 @@ function pathsOf({ cluster, topic, group }: ShapedCluster, deps: Omit<WebDeps, '
   const plain = clusterPages({ ...deps, onError: console.error })
     .filter(({ path, pattern }) => pattern === undefined && !needQuery.some((each) => each.startsWith(`${path}?`)))
     .map(({ path }) => path)
+    // The pages of the manual do not depend on the cluster, so the longest one stands for all.
+    .filter((path) => !path.startsWith('/docs/') || path === '/docs/runbooks.md')
   const incident = deps.incidents()[0]?.id
   const ofIncident = incident === undefined ? [] : ['/incidents/ID', '/incidents/ID.md']
   const values: Record<string, unknown> = { TOPIC: topic, GROUP: group, BROKER: cluster.ids.at(-1), ID: incident }
