@@ -66,10 +66,11 @@ export const targetRules: readonly Alerting[] = [
         unless on (${cluster}, instance) (${identified('6h')} and on (instance, cluster_id) ${identified('2m')})
       )
       # The job was renamed and has a new address: no target of the old job is down, and the cluster id has since
-      # appeared with other labels. A clone with the same id, which has been there all along, does not count.
+      # appeared with the same kafka_cluster. A clone with the same id, which has been there all along, does not count.
       unless on (${cluster}) (
         ${firstSeen} + 120
-        < on (cluster_id) group_left () max by (cluster_id) (${firstSeen} and on (${cluster}) ${seen('2m')})
+        < on (cluster_id, kafka_cluster) group_left ()
+        max by (cluster_id, kafka_cluster) (${firstSeen} and on (${cluster}) ${seen('2m')})
         unless on (${exporter}) up == 0
       )
       # The cluster is scraped.

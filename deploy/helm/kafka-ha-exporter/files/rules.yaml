@@ -1272,10 +1272,11 @@ groups:
               unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
             )
             # The job was renamed and has a new address: no target of the old job is down, and the cluster id has since
-            # appeared with other labels. A clone with the same id, which has been there all along, does not count.
+            # appeared with the same kafka_cluster. A clone with the same id, which has been there all along, does not count.
             unless on (@cluster@) (
               min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) + 120
-              < on (cluster_id) group_left () max by (cluster_id) (min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+              < on (cluster_id, kafka_cluster) group_left ()
+              max by (cluster_id, kafka_cluster) (min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
               unless on (@exporter@) up@{selector}@ == 0
             )
             # The cluster is scraped.
