@@ -39,6 +39,7 @@ export function isOwnTrouble(
 /**
  * Whether the exporter may be losing packets: several servers have delayed probes, or have just had an episode that only
  * the exporter saw. The current episode of an unresponsive server does not count, because it is the one to be explained.
+ * One ZooKeeper server is enough if it is unresponsive again: while another is off, one lossy link imitates a lost quorum.
  */
 export function mayLosePackets(
   lifecycles: ServerLifecycles,
@@ -50,7 +51,11 @@ export function mayLosePackets(
     const ended = lifecycles.get(key)?.outage === undefined ? episodes : episodes.slice(0, -1)
     return unconfirmedMs(ended, now, packetLoss.windowMs) > 0
   })
-  return Math.max(withEpisodes.length, delayed?.size ?? 0) >= packetLoss.minServers
+  const isUnresponsiveAgain = withEpisodes.some(([key]) => {
+    const server = lifecycles.get(key)
+    return server?.kind === 'zookeeper' && server.outage !== undefined
+  })
+  return isUnresponsiveAgain || Math.max(withEpisodes.length, delayed?.size ?? 0) >= packetLoss.minServers
 }
 
 /** The length of the recent episodes that only the exporter saw. Exits are left out, because lost packets close no port. */

@@ -105,6 +105,13 @@ it("raises only the broker's alert for one host, also if the voter's episodes en
   expect([...cluster.fired].filter((name) => name.endsWith('Unstable'))).toEqual(['KafkaBrokerUnstable'])
 })
 
+/** Server 3 is off, and server 1 did not respond for 4 s. */
+const afterShortDrop = (cluster: Ensemble): Ensemble =>
+  cluster
+    .run(120, { hung: [3] })
+    .run(4, { hung: [1, 3] })
+    .run(20, { hung: [3] })
+
 it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
   ['two servers hang for 8 s, and nothing else was late', true, (cluster) => cluster.run(8, { hung: [1, 2] })],
   [
@@ -140,6 +147,24 @@ it.each<readonly [string, boolean, (cluster: Ensemble) => Ensemble]>([
         .run(4, { hung: [3] })
         .run(10)
         .run(12, { hung: [1, 2] }),
+  ],
+  [
+    'one server is off, the link to another drops for 4 s and then for 8 s, and the third keeps serving',
+    false,
+    (cluster) => afterShortDrop(cluster).run(8, { hung: [1, 3] }),
+  ],
+  [
+    'one server is off, another hangs for 4 s and then for good, and the third stops serving',
+    true,
+    (cluster) =>
+      afterShortDrop(cluster)
+        .run(6, { hung: [1, 3] })
+        .run(2, { hung: [1, 3], notServing: 2 }),
+  ],
+  [
+    'one server has been off for 2 minutes, and another hangs for 8 s',
+    true,
+    (cluster) => cluster.run(120, { hung: [3] }).run(8, { hung: [1, 3] }),
   ],
   [
     'two servers hang for 8 s while many probes of one broker are delayed',
