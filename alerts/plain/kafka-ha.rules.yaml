@@ -778,17 +778,19 @@ groups:
         unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
         unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down. The short range forgets
+      # an alert that ended because another process came back without the cluster.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
-        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
+        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[65m])
         and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
       )
-      # The alert has fired, its job has had no running exporter for 6 hours, and an exporter's target still exists.
-      or on (job, namespace) group by (job, namespace, cluster, kafka_cluster) (
+      # The alert has fired, the job has had no running exporter for a day, and one of the job's exporters is down.
+      # The alert of a removed target is forgotten within that day.
+      or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace) (up == 0 and on (job, namespace, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
-        unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
+        unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[1d])
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (job, namespace) max by (job, namespace) (up{job=~".*kafka-ha.*"} and up offset 2m) == 0 unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])

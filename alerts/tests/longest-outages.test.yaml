@@ -62,6 +62,41 @@ tests:
         exp_samples:
           - { labels: '{alertname="KafkaHaExporterDown",job="k"}', value: 1 }
 
+  - name: "a job's last running exporter is retired, and stops paging beside an exporter that has been down for a week"
+    interval: 1h
+    input_series:
+      - { series: 'up{job="k",instance="a"}', values: 1x180 stale }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x180 stale }
+      - {
+          series: 'kafka_ha_cluster_info{job="k",instance="a",kafka_cluster="pay",cluster_id="p"}',
+          values: 1x180 stale,
+        }
+      - { series: 'up{job="k",instance="b"}', values: 1x2 0x220 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: 1x2 stale }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing",kafka_cluster="pay"})
+        eval_time: 184h
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter",kafka_cluster="pay"}[26h])
+        eval_time: 214h
+        exp_samples: []
+
+  - name: 'two clusters of a job that lost their exporters at different times page without a gap'
+    interval: 1h
+    input_series:
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x180 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'kafka_ha_cluster_info{job="k",instance="a",kafka_cluster="pay",cluster_id="p"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="b"}', values: 1x5 0x180 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: 1x5 stale }
+      - { series: 'kafka_ha_cluster_info{job="k",instance="b",kafka_cluster="shop",cluster_id="s"}', values: 1x5 stale }
+    promql_expr_test:
+      - expr: sum by (kafka_cluster) (count_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[19h30m]))
+        eval_time: 180h
+        exp_samples:
+          - { labels: '{kafka_cluster="pay"}', value: 20 }
+          - { labels: '{kafka_cluster="shop"}', value: 20 }
+
   - name: 'KafkaHaGroupHistoryLost: fires until the group is within its limit, deleted, or seen by an exporter'
     interval: 1h
     input_series:

@@ -37,8 +37,8 @@ function withEntryLabels(expr: string): string {
 
 const ofConsumerGroup = `(${identityOf('KafkaConsumerGroupBehind')})`
 /**
- * The last decision on a group that is still over its limit, and whose consumers no running exporter has seen. An exporter
- * that restarts without a state file takes such a group for abandoned. The 3 days are those of `groupAbandonedAfterMs`.
+ * Each exporter's last decision on a group that is over its limit, and whose consumers no running exporter has seen. An
+ * exporter that restarts without a state file takes such a group for abandoned. The 3 days match `groupAbandonedAfterMs`.
  */
 const ofForgottenGroup = `or (
     last_over_time(kafka_ha_alert_firing{alertname="KafkaConsumerGroupBehind"}[3d])

@@ -1,7 +1,6 @@
 /**
- * The series of an alert about the monitoring that has fired within 6 hours. Such an alert begins because of series that
- * are gone, and its own series keeps it firing once those have left the rule's range. A ruler that does not store ALERTS
- * resolves it at the end of that range.
+ * The series of an alert that has fired within `range`. A rule that looks for series that are gone would resolve once
+ * their last samples are too old, so it reads its own alert to keep firing. That needs a ruler that stores ALERTS.
  */
-export const fired = (alert: string): string =>
-  `present_over_time(ALERTS{alertname="${alert}",alertstate="firing"}[6h])`
+export const fired = (alert: string, range = '6h'): string =>
+  `present_over_time(ALERTS{alertname="${alert}",alertstate="firing"}[${range}])`

@@ -93,17 +93,19 @@ export const targetRules: readonly Alerting[] = [
         unless on (${exporter}, cluster_id) ${identified('6h')}
         unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down. The short range forgets
+      # an alert that ended because another process came back without the cluster.
       or on (${target}) group by (${cluster}) (
-        ${fired('KafkaHaNoExporter')}
+        ${fired('KafkaHaNoExporter', '65m')}
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
       )
-      # The alert has fired, its job has had no running exporter for 6 hours, and an exporter's target still exists.
-      or on (${exporter}) group by (${cluster}) (
+      # The alert has fired, the job has had no running exporter for a day, and one of the job's exporters is down.
+      # The alert of a removed target is forgotten within that day.
+      or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})
-        unless on (${exporter}) ${seen('6h')}
+        unless on (${exporter}) ${seen('1d')}
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (${exporter}) max by (${exporter}) (${ofOurJob} and up offset 2m) == 0 unless on (${exporter}) ${seen('6h')}`,

@@ -1299,17 +1299,19 @@ groups:
               unless on (@exporter@, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h])
               unless on (@exporter@) present_over_time(kafka_ha_clusters@{selector}@[6h])
             )
-            # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+            # The alert has fired for a fleet's cluster, and that fleet's process is still down. The short range forgets
+            # an alert that ended because another process came back without the cluster.
             or on (@target@) group by (@cluster@) (
-              present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
+              present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[65m])
               and on (@target@) (up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) up{@selector,@kafka_cluster=""} == 0)
               unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
             )
-            # The alert has fired, its job has had no running exporter for 6 hours, and an exporter's target still exists.
-            or on (@exporter@) group by (@cluster@) (
+            # The alert has fired, the job has had no running exporter for a day, and one of the job's exporters is down.
+            # The alert of a removed target is forgotten within that day.
+            or on (@target@) group by (@cluster@) (
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@exporter@) (up@{selector}@ == 0 and on (@exporter@, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
-              unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+              unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[1d])
             )
             # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
             or on (@exporter@) max by (@exporter@) (up{@selector,@job=~".*kafka-ha.*"} and up@{selector}@ offset 2m) == 0 unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
