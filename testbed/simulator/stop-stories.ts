@@ -350,4 +350,14 @@ export const stopStories: Readonly<Record<string, Story>> = {
       { after: 2, do: 'wait' },
     ],
   },
+  /** An exporter that started without a quorum did not know the voters, and took a combined node for a mere controller. */
+  'combined-node-with-unknown-voters': {
+    setup: { mode: 'kraft', brokers: 3, topics: [{ name: 'orders', replicas: '1', minIsr: 1 }], combined: true },
+    acts: [
+      { after: 4, do: 'stop', broker: 1 },
+      { after: 0, do: 'kill', broker: 2 },
+      { after: 0, do: 'restart-exporter', downSeconds: 3, keepsState: false },
+      { after: 5, do: 'take-turn', voter: 1 },
+    ],
+  },
 }

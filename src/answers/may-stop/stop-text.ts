@@ -40,6 +40,7 @@ import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.
 import { isImpaired, type TakeoverObstacle } from '../../engine/subjects/brokers/details.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
+import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { mayBeHybrid } from '../../engine/questions/quorum/controller-response.ts'
 import { isQuorumNeeded } from '../../engine/questions/migration/phase.ts'
 import { obstacleText, restartCautions } from './migration-text.ts'
@@ -571,7 +572,7 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
   if (ids.length === 0) {
     const kind = stop.zookeepers.size > 0 ? 'zookeeper' : 'kraft'
     if (!isQuorumNeeded(state, kind)) return 'Yes. No failover needs these servers now.'
-    return quorums.get(kind)?.available === false ? nothingWorse : 'Yes. The other servers keep their majority.'
+    return seemsAvailable(quorums.get(kind)) === true ? 'Yes. The other servers keep their majority.' : nothingWorse
   }
   const isDegraded = (id: number): boolean => degradedAdvice(state).some(({ broker }) => broker === id)
   const mayHaveProcess = (id: number): boolean => isDegraded(id) || mayBeStarting(state, 'broker', id)

@@ -13,10 +13,10 @@ export const noServers: Stop = { brokers: new Set(), controllers: new Set(), zoo
 
 /**
  * Adds the other name of each combined node to a stop. Node ids are unique, so a voter and a broker with the same id
- * are one process.
+ * are one process. If the voters are not known, as after a start without a quorum, the stop's controllers count as voters.
  */
 export function withAllNames({ history, view }: Situation, stop: Stop): Stop {
-  const combined = (history.quorums.kraft?.voters ?? []).filter(
+  const combined = (history.quorums.kraft?.voters ?? [...stop.controllers].map(Number)).filter(
     (id) => view.knownBrokers.has(id) && (stop.brokers.has(id) || stop.controllers.has(String(id))),
   )
   return {
