@@ -283,4 +283,20 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 10, do: 'wait' },
     ],
   },
+  /** The report blamed a forgotten throttle for the stall of a follower that was cut off. */
+  'cut-off-follower-under-a-throttle': {
+    setup: {
+      mode: 'kraft',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '123 213', minIsr: 2 }],
+      shortTimeouts: true,
+      firstBrokers: [3, 1, 2],
+    },
+    acts: [
+      { after: 6, do: 'create-topic', topic: 'orders' },
+      { after: 0, do: 'throttle', topic: 'orders' },
+      { after: 0, do: 'block-fetches', broker: 3 },
+      { after: 18, do: 'wait' },
+    ],
+  },
 }

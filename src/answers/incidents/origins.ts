@@ -70,10 +70,13 @@ function offlineDirs(situation: Situation, isFull: boolean): readonly FaultOccur
     .map(({ detail }) => ({ brokers: [detail.broker], subject: detail.path }))
 }
 
-/** The throttle that the status blames for stalled writes. The subject has its topics and its lowest rate. */
+/**
+ * The throttle that the status blames for stalled writes. The subject has its topics and its lowest rate. A throttle is
+ * not blamed while one of its followers is degraded, because that follower could stall the writes by itself.
+ */
 function stallingThrottle(situation: Situation): readonly Partial<FaultOccurrence>[] {
-  const throttle = situation.judgement.degradation?.throttle
-  if (throttle === undefined) return []
+  const { throttle, brokers: degraded } = situation.judgement.degradation ?? {}
+  if (throttle === undefined || [...(throttle.inSyncRows?.keys() ?? [])].some((id) => degraded?.has(id))) return []
   const { isThrottled, lastedMs } = stallCauses(situation)
   if (!isThrottled) return []
   const rates = [...throttle.brokers.values()].filter((rate) => rate !== undefined)
