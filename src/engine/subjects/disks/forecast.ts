@@ -112,7 +112,8 @@ export function forecastOf(
   const rate = urgent?.rate ?? soonRate(volume) ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
   if (rate === undefined) return forecastOfAdditions(history)
   const driver = !fits ? 'copying' : isDrivenByOtherFiles(history, volume) ? 'other_files' : 'writes'
-  const hasLasted = before?.pages === true || (urgent?.isEstablished === true && isSustained(volume))
+  const isEstablished = urgent?.isEstablished === true && !awaitsFileDeletion(history, urgent.rate)
+  const hasLasted = before?.pages === true || (isEstablished && isSustained(volume))
   return {
     fullInMs: room / rate,
     bytesPerSecond: rate * 1_000,
@@ -158,6 +159,16 @@ function shortTrend(volume: Volume): { rate: number; isEstablished: boolean } | 
 function soonRate({ recent, room }: Pick<Volume, 'recent' | 'room'>): number | undefined {
   const rate = Math.min(rateSinceLow(recent, retentionCycleMs), grossRate(lastOf(recent, 2 * minute)))
   return rate > 0 && room <= rate * soonMs ? rate : undefined
+}
+
+/**
+ * Whether retention has just deleted more than a minute's growth, and the files are still there. The next poll will show
+ * the step, so no page begins meanwhile.
+ */
+function awaitsFileDeletion({ recent }: SpaceHistory, rate: number): boolean {
+  const logs = recent.flatMap(({ at, logBytes }) => (logBytes === undefined ? [] : { at, level: -logBytes }))
+  const hasStep = (points: readonly Point[]): boolean => hasSteps(lastOf(points, minute), rate * minute)
+  return logs.length === recent.length && hasStep(logs) && !hasStep(levelsOf(recent))
 }
 
 /** Whether the growth is still going on, and did so before the last 2 minutes. One burst must not page. */

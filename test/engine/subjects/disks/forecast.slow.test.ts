@@ -420,3 +420,22 @@ it('keeps a bounded history, however often it polls', () => {
   expect(recent.length).toBeLessThan(110)
   expect(lows.length).toBeLessThan(320)
 })
+
+describe('segments that retention has deleted, whose files stay for another minute', () => {
+  /** A new topic gets 10 a minute. Retention runs every 5 minutes from minute 0.5, and frees this share of the writes. */
+  const newTopic =
+    (share: number): Shape =>
+    (minute) => {
+      const deletedBy = (until: number): number => (until < 0.5 ? 0 : 10 + share * 50 * Math.floor((until - 0.5) / 5))
+      const topics = { audit: 870, rolling: 20 + 10 * minute - deletedBy(minute) }
+      return { topics, otherFiles: deletedBy(minute) - deletedBy(minute - 1) }
+    }
+
+  it('do not page, although the polls have missed the first step', () => {
+    expect(minutesOf(play(newTopic(1), 40), pages)).toEqual([])
+  })
+
+  it('do not hide that retention frees too little', () => {
+    expect(noticeOf(play(newTopic(0.5), 40), pages)).toBeGreaterThan(3)
+  })
+})
