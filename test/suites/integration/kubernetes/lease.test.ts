@@ -9,6 +9,8 @@ import { DEADLINE_MS, FOREVER_MS } from './scenario.ts'
 let plane: Plane
 let world: World
 let kafka: FakeKafka
+/** Read once, because the token comes from the API server, which a test pauses. */
+let headers: Record<string, string>
 const patiently = { timeout: DEADLINE_MS, interval: 500 }
 
 const install = () =>
@@ -23,13 +25,13 @@ beforeAll(async () => {
   world = await World.create(plane, 'lease')
   kafka = await FakeKafka.start(world, { name: 'kafka', brokers: 3 })
   await install()
+  headers = await world.authorization()
 })
 afterAll(() => plane.stop())
 
 async function textOf(replica: number, path: string, method = 'GET'): Promise<string> {
   const ip = world.exporters().filter(isReady)[replica]?.status.podIP
   if (ip === undefined) throw new Error(`replica ${replica} is not ready`)
-  const headers = await world.authorization()
   return (await fetch(`http://${ip}:10308${path}`, { method, headers, signal: AbortSignal.timeout(20_000) })).text()
 }
 
