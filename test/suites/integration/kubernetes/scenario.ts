@@ -180,7 +180,8 @@ export async function mayStop(
 ): Promise<string> {
   const response = await fetch(urlOf(exporter, `/api/v1/may-stop?${query}`), {
     method,
-    headers: await world.authorization(),
+    // A GET needs no token, so it also works while the API server, which has the token, is down.
+    headers: method === 'GET' ? {} : await world.authorization(),
     signal: AbortSignal.timeout(20_000),
   })
   return ((await response.json()) as { answer: string }).answer
