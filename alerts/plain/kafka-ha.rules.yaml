@@ -778,19 +778,20 @@ groups:
         unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
         unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down. The short range forgets
-      # an alert that ended because another process came back without the cluster.
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down. For the first 12 hours, the
+      # alert must have fired in about the last hour, so that it does not return after the cluster's removal has ended it.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
-        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[65m])
+        (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[65m]) or (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h]) unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[12h])))
         and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
       )
-      # The alert has fired, the job has had no running exporter for a day, and one of the job's exporters is down.
-      # The alert of a removed target is forgotten within that day.
+      # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
+      # While a cluster's id is still remembered, its own targets decide, so that removing them ends its alert.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace) (up == 0 and on (job, namespace, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
-        unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[1d])
+        unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
+        unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6d])
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (job, namespace) max by (job, namespace) (up{job=~".*kafka-ha.*"} and up offset 2m) == 0 unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])

@@ -81,6 +81,44 @@ tests:
         eval_time: 214h
         exp_samples: []
 
+  - name: 'a cluster that is retired a day after its job went down stops paging, and the other cluster keeps paging'
+    interval: 1h
+    input_series:
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x27 stale }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'kafka_ha_cluster_info{job="k",instance="a",kafka_cluster="pay",cluster_id="p"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="b"}', values: 1x2 0x50 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: 1x2 stale }
+      - { series: 'kafka_ha_cluster_info{job="k",instance="b",kafka_cluster="shop",cluster_id="s"}', values: 1x2 stale }
+    promql_expr_test:
+      - expr: sum by (kafka_cluster) (count_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[14h30m]))
+        eval_time: 45h
+        exp_samples: [{ labels: '{kafka_cluster="shop"}', value: 15 }]
+
+  - name: 'an exporter that has never read a cluster id pages without a gap'
+    interval: 1h
+    input_series:
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x30 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+    promql_expr_test:
+      - expr: sum by (kafka_cluster) (count_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[24h30m]))
+        eval_time: 30h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 25 }]
+
+  - name: "the page for a fleet's cluster resumes after Prometheus has been down for 3 hours"
+    interval: 1h
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: 1x20 _x3 1x5 }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x20 _x3 1x5 }
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x17 _x3 0x5 }
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x17 _x3 0x5 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+    promql_expr_test:
+      - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 27h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
+
   - name: 'two clusters of a job that lost their exporters at different times page without a gap'
     interval: 1h
     input_series:

@@ -93,19 +93,20 @@ export const targetRules: readonly Alerting[] = [
         unless on (${exporter}, cluster_id) ${identified('6h')}
         unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down. The short range forgets
-      # an alert that ended because another process came back without the cluster.
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down. For the first 12 hours, the
+      # alert must have fired in about the last hour, so that it does not return after the cluster's removal has ended it.
       or on (${target}) group by (${cluster}) (
-        ${fired('KafkaHaNoExporter', '65m')}
+        (${fired('KafkaHaNoExporter', '65m')} or (${fired('KafkaHaNoExporter')} unless on (${target}) ${seen('12h')}))
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
       )
-      # The alert has fired, the job has had no running exporter for a day, and one of the job's exporters is down.
-      # The alert of a removed target is forgotten within that day.
+      # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
+      # While a cluster's id is still remembered, its own targets decide, so that removing them ends its alert.
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})
-        unless on (${exporter}) ${seen('1d')}
+        unless on (${exporter}) ${seen('6h')}
+        unless on (${target}) ${identified('6d')}
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (${exporter}) max by (${exporter}) (${ofOurJob} and up offset 2m) == 0 unless on (${exporter}) ${seen('6h')}`,
