@@ -71,12 +71,18 @@ function offlineDirs(situation: Situation, isFull: boolean): readonly FaultOccur
 }
 
 /**
- * The throttle that the status blames for stalled writes. The subject has its topics and its lowest rate. A throttle is
- * not blamed while one of its followers is degraded, because that follower could stall the writes by itself.
+ * Whether a throttled in-sync follower is degraded. It could stall the writes by itself, or be degraded by the throttle.
+ * So a report neither begins nor ends the throttle's period meanwhile.
  */
+function hasDegradedThrottledFollower({ judgement }: Situation): boolean {
+  const { throttle, brokers: degraded } = judgement.degradation ?? {}
+  return [...(throttle?.inSyncRows?.keys() ?? [])].some((id) => degraded?.has(id))
+}
+
+/** The throttle that stalls writes. The subject has its topics and its lowest rate. */
 function stallingThrottle(situation: Situation): readonly Partial<FaultOccurrence>[] {
-  const { throttle, brokers: degraded } = situation.judgement.degradation ?? {}
-  if (throttle === undefined || [...(throttle.inSyncRows?.keys() ?? [])].some((id) => degraded?.has(id))) return []
+  const throttle = situation.judgement.degradation?.throttle
+  if (throttle === undefined || hasDegradedThrottledFollower(situation)) return []
   const { isThrottled, lastedMs } = stallCauses(situation)
   if (!isThrottled) return []
   const rates = [...throttle.brokers.values()].filter((rate) => rate !== undefined)
@@ -272,7 +278,7 @@ const asCause = {
       kind: 'throttle_stall',
       evidence: 'diagnosis',
       find: stallingThrottle,
-      isChecked: ({ judgement }) => judgement.stalls !== undefined,
+      isChecked: (situation) => situation.judgement.stalls !== undefined && !hasDegradedThrottledFollower(situation),
       began: (_, { subject }) => `a replication throttle${inBrackets(subject)} held back in-sync replicas`,
       ended: () => 'writes no longer waited for throttled replicas',
     },

@@ -64,8 +64,8 @@ it("keeps a disk's warning through restarts before, during and after the inciden
 })
 
 describe('a throttle', () => {
-  /** The incident in which `orders` stalls, while broker 3's replica of the partition in `row` is throttled. */
-  function stalled(throttledTopic: string): Incident {
+  /** Records an incident in which `orders` stalls, while broker 3's replica of a topic is throttled. */
+  function recorded(throttledTopic: string, isDegraded = (_second: number) => false) {
     const cluster = watchedCluster()
     const recorder = new IncidentRecorder()
     const throttled = (state: State): State => {
@@ -73,13 +73,21 @@ describe('a throttle', () => {
       const row = health?.layout.topics.find(({ name }) => name === throttledTopic)?.first ?? -1
       const rows = { replicas: new Map([[3, 1]]), inSyncRows: new Map([[3, new Set([row])]]) }
       const throttle = { brokers: new Map([[3, 1_024]]), topics: [throttledTopic], isLeftOver: false, ...rows }
-      const degradation = { brokers: new Map(), links: [], replicas: [], catchUp: new Map(), throttle }
+      const degraded = { reason: 'not_replicating', since: state.at.wall, partitions: 1 } as const
+      const brokers = new Map(isDegraded((state.at.wall - startedAt.wall) / 1_000) ? [[3, degraded]] : [])
+      const degradation = { brokers, links: [], replicas: [], catchUp: new Map(), throttle }
       return { ...state, judgement: { ...state.judgement, degradation } }
     }
     cluster.store.store.subscribe((after, before) => recorder.observe(throttled(after), before))
     cluster.pass(10).isStalled = true
     cluster.pass(25).isStalled = false
     cluster.pass(130)
+    return { cluster, recorder }
+  }
+
+  /** That incident after a restart. */
+  function stalled(throttledTopic: string): Incident {
+    const { cluster, recorder } = recorded(throttledTopic)
     const restored = new IncidentRecorder()
     const saved = JSON.stringify(recorder.finished)
     incidentSection(restored, cluster.store.store).read({ incidents: JSON.parse(saved) as unknown }, 0)
@@ -93,7 +101,13 @@ describe('a throttle', () => {
     })
   })
 
-  it('on another topic is not', () => {
+  it('is not reported as over when its follower becomes degraded', () => {
+    const { recorder } = recorded('orders', (second) => second >= 35 && second < 45)
+    const periods = recorder.finished.flatMap(({ faults }) => faults).filter(({ kind }) => kind === 'throttle_stall')
+    expect(periods).toMatchObject([{ until: startedAt.wall + 50_000 }])
+  })
+
+  it('on another topic is not the cause', () => {
     expect(stalled('logs').causes.map(({ kind }) => kind)).not.toContain('throttle_stall')
   })
 
