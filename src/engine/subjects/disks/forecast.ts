@@ -111,14 +111,20 @@ export function forecastOf(
   const isNewLow = freeShare <= maxFreeShare && recoveries.count === 0
   const rate = urgent?.rate ?? soonRate(volume) ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
   if (rate === undefined) return forecastOfAdditions(history)
-  const driver = !fits ? 'copying' : isDrivenByOtherFiles(history, volume) ? 'other_files' : 'writes'
+  // The directory's own topics decide first, because the size of all logs may include other disks.
+  const topics = fits ? growingTopics(history, rate) : []
+  const driver = !fits
+    ? 'copying'
+    : topics.length === 0 && isDrivenByOtherFiles(history, volume)
+      ? 'other_files'
+      : 'writes'
   const isEstablished = urgent?.isEstablished === true && !awaitsFileDeletion(history, urgent.rate)
   const hasLasted = before?.pages === true || (isEstablished && isSustained(volume))
   return {
     fullInMs: room / rate,
     bytesPerSecond: rate * 1_000,
     driver,
-    topics: driver === 'writes' ? growingTopics(history, rate) : [],
+    topics,
     pages:
       urgent !== undefined && hasLasted && (driver !== 'other_files' || (isImminent && freeShare <= lastResort.share)),
   }
@@ -162,13 +168,14 @@ function soonRate({ recent, room }: Pick<Volume, 'recent' | 'room'>): number | u
 }
 
 /**
- * Whether retention has just deleted more than a minute's growth, and the files are still there. The next poll will show
- * the step, so no page begins meanwhile.
+ * Whether the logs have just shrunk in a step, and the free space does not show it yet. Kafka removes the files of deleted
+ * segments a minute later, so no page begins in that minute. Logs that keep shrinking may be on another disk of this size.
  */
 function awaitsFileDeletion({ recent }: SpaceHistory, rate: number): boolean {
   const logs = recent.flatMap(({ at, logBytes }) => (logBytes === undefined ? [] : { at, level: -logBytes }))
   const hasStep = (points: readonly Point[]): boolean => hasSteps(lastOf(points, minute), rate * minute)
-  return logs.length === recent.length && hasStep(logs) && !hasStep(levelsOf(recent))
+  const isNewStep = hasStep(logs) && !hasStep(withoutLast(logs, minute))
+  return logs.length === recent.length && isNewStep && !hasStep(levelsOf(recent))
 }
 
 /** Whether the growth is still going on, and did so before the last 2 minutes. One burst must not page. */

@@ -10,6 +10,8 @@ const [total, gib, hour] = [1_000, 1024 ** 3, 60]
 interface Contents {
   readonly topics: Readonly<Record<string, number>>
   readonly otherFiles?: number
+  /** The logs on the broker's other disks of the same size. */
+  readonly otherDisks?: number
   /** The topic `moved` is being copied here, and has this size on its leaders. */
   readonly moved?: number
 }
@@ -26,7 +28,7 @@ function play(shape: Shape, minutes: number, random = new Prng(1)): readonly Pol
   const polls: Poll[] = []
   let history = noSpaceHistory
   for (let minute = 0; minute <= minutes; minute += 1 + random.next() / 50) {
-    const { topics, otherFiles = 0, moved } = shape(minute)
+    const { topics, otherFiles = 0, otherDisks = 0, moved } = shape(minute)
     const logs = Object.values(topics).reduce((sum, size) => sum + size, 0)
     const free = total - logs - otherFiles - random.next() / 1_000
     if (free <= 0) break
@@ -42,7 +44,12 @@ function play(shape: Shape, minutes: number, random = new Prng(1)): readonly Pol
       replicas: listed.length,
       bytesToCopy: lacking * gib,
     }
-    history = nextSpace(history, { at: minute * 60_000, free: free * gib, logBytes: logs * gib, contents })
+    history = nextSpace(history, {
+      at: minute * 60_000,
+      free: free * gib,
+      logBytes: (logs + otherDisks) * gib,
+      contents,
+    })
     polls.push({ minute, forecast: forecastOf(history, total * gib, polls.at(-1)?.forecast) })
   }
   return polls
@@ -437,5 +444,12 @@ describe('segments that retention has deleted, whose files stay for another minu
 
   it('do not hide that retention frees too little', () => {
     expect(noticeOf(play(newTopic(0.5), 40), pages)).toBeGreaterThan(3)
+  })
+
+  it('do not hide a flood while replicas are moved off the other disks', () => {
+    const shape: Shape = (minute) => ({ topics: { debug: 700 + 10 * minute }, otherDisks: 2_000 - 50 * minute })
+    const polls = play(shape, 40)
+    expect(noticeOf(polls, pages)).toBeGreaterThan(15)
+    expect(polls.find(pages)?.forecast).toMatchObject({ driver: 'writes', topics: [{ topic: 'debug' }] })
   })
 })
