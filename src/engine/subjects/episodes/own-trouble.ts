@@ -39,7 +39,8 @@ export function isOwnTrouble(
 /**
  * Whether the exporter may be losing packets: several servers have delayed probes, or have just had an episode that only
  * the exporter saw. The current episode of an unresponsive server does not count, because it is the one to be explained.
- * One ZooKeeper server is enough if it is unresponsive again: while another is off, one lossy link imitates a lost quorum.
+ * One ZooKeeper server is enough if it had such an episode and is unresponsive again. If another server's host is down,
+ * that one lossy link looks like a lost quorum.
  */
 export function mayLosePackets(
   lifecycles: ServerLifecycles,
