@@ -15,6 +15,7 @@ import {
   rateSinceLow,
   recoveriesFrom,
   sinceLastStep,
+  sumOf,
   withoutLast,
   type Point,
   type Window,
@@ -111,20 +112,14 @@ export function forecastOf(
   const isNewLow = freeShare <= maxFreeShare && recoveries.count === 0
   const rate = urgent?.rate ?? soonRate(volume) ?? (isNewLow || before !== undefined ? longRate(volume) : undefined)
   if (rate === undefined) return forecastOfAdditions(history)
-  // The directory's own topics decide first, because the size of all logs may include other disks.
-  const topics = fits ? growingTopics(history, rate) : []
-  const driver = !fits
-    ? 'copying'
-    : topics.length === 0 && isDrivenByOtherFiles(history, volume)
-      ? 'other_files'
-      : 'writes'
+  const driver = !fits ? 'copying' : isDrivenByOtherFiles(history, volume) ? 'other_files' : 'writes'
   const isEstablished = urgent?.isEstablished === true && !awaitsFileDeletion(history, urgent.rate)
   const hasLasted = before?.pages === true || (isEstablished && isSustained(volume))
   return {
     fullInMs: room / rate,
     bytesPerSecond: rate * 1_000,
     driver,
-    topics,
+    topics: driver === 'writes' ? growingTopics(history, rate) : [],
     pages:
       urgent !== undefined && hasLasted && (driver !== 'other_files' || (isImminent && freeShare <= lastResort.share)),
   }
@@ -169,7 +164,8 @@ function soonRate({ recent, room }: Pick<Volume, 'recent' | 'room'>): number | u
 
 /**
  * Whether the logs have just shrunk in a step, and the free space does not show it yet. Kafka removes the files of deleted
- * segments a minute later, so no page begins in that minute. Logs that keep shrinking may be on another disk of this size.
+ * segments a minute later, so no page begins in that minute. A step does not count if the logs also shrank in the
+ * minute before, because `logBytes` includes the broker's other disks of the same size.
  */
 function awaitsFileDeletion({ recent }: SpaceHistory, rate: number): boolean {
   const logs = recent.flatMap(({ at, logBytes }) => (logBytes === undefined ? [] : { at, level: -logBytes }))
@@ -266,12 +262,14 @@ function steadyRate(lows: readonly Point[], spanMs: number): number {
 }
 
 /** Whether the partitions explain less than half of the space that the last minutes have used up. */
-function isDrivenByOtherFiles({ recent: samples }: SpaceHistory, { recent }: Volume): boolean {
+function isDrivenByOtherFiles({ recent: samples, topics = [] }: SpaceHistory, { recent }: Volume): boolean {
   const levels = samples.flatMap(({ at, logBytes, copied }) =>
     logBytes === undefined ? [] : { at, level: copied - logBytes },
   )
   const rateOf = (points: readonly Point[]): number => grossRate(lastOf(points, retentionCycleMs))
-  return levels.length === samples.length && rateOf(levels) < rateOf(recent) / 2
+  // `logBytes` includes other disks of the same size, whose deletions can hide the growth of this directory's topics.
+  const ofTopics = sumOf(topics.map((topic) => (lasts(topic.levels, retentionCycleMs) ? rateOf(topic.levels) : 0)))
+  return levels.length === samples.length && Math.max(rateOf(levels), ofTopics) < rateOf(recent) / 2
 }
 
 function growingTopics({ topics = [] }: SpaceHistory, diskRate: number): readonly GrowingTopic[] {

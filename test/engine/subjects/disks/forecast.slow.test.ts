@@ -453,3 +453,8 @@ describe('segments that retention has deleted, whose files stay for another minu
     expect(polls.find(pages)?.forecast).toMatchObject({ driver: 'writes', topics: [{ topic: 'debug' }] })
   })
 })
+
+it('does not page for a short burst of a topic during a backup', () => {
+  const shape: Shape = (minute) => ({ topics: { orders: 450 + 24 * ramp(minute, 15, 2) }, otherFiles: 10 * minute })
+  expect(minutesOf(play(shape, 25), pages)).toEqual([])
+})
