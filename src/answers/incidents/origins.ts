@@ -71,18 +71,18 @@ function offlineDirs(situation: Situation, isFull: boolean): readonly FaultOccur
 }
 
 /**
- * Whether a throttled in-sync follower is degraded. It could stall the writes by itself, or be degraded by the throttle.
- * So a report neither begins nor ends the throttle's period meanwhile.
+ * Whether throttled writes stall while a throttled follower is degraded. That follower could stall them by itself, or be
+ * degraded by the throttle. So a report neither begins nor ends the throttle's period meanwhile.
  */
-function hasDegradedThrottledFollower({ judgement }: Situation): boolean {
-  const { throttle, brokers: degraded } = judgement.degradation ?? {}
-  return [...(throttle?.inSyncRows?.keys() ?? [])].some((id) => degraded?.has(id))
+function isThrottleInDoubt(situation: Situation): boolean {
+  const { throttle, brokers: degraded } = situation.judgement.degradation ?? {}
+  return [...(throttle?.inSyncRows?.keys() ?? [])].some((id) => degraded?.has(id)) && stallCauses(situation).isThrottled
 }
 
-/** The throttle that stalls writes. The subject has its topics and its lowest rate. */
+/** The throttle that is known to stall writes. The subject has its topics and its lowest rate. */
 function stallingThrottle(situation: Situation): readonly Partial<FaultOccurrence>[] {
   const throttle = situation.judgement.degradation?.throttle
-  if (throttle === undefined || hasDegradedThrottledFollower(situation)) return []
+  if (throttle === undefined || isThrottleInDoubt(situation)) return []
   const { isThrottled, lastedMs } = stallCauses(situation)
   if (!isThrottled) return []
   const rates = [...throttle.brokers.values()].filter((rate) => rate !== undefined)
@@ -278,7 +278,7 @@ const asCause = {
       kind: 'throttle_stall',
       evidence: 'diagnosis',
       find: stallingThrottle,
-      isChecked: (situation) => situation.judgement.stalls !== undefined && !hasDegradedThrottledFollower(situation),
+      isChecked: (situation) => situation.judgement.stalls !== undefined && !isThrottleInDoubt(situation),
       began: (_, { subject }) => `a replication throttle${inBrackets(subject)} held back in-sync replicas`,
       ended: () => 'writes no longer waited for throttled replicas',
     },

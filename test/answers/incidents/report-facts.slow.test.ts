@@ -81,7 +81,7 @@ describe('a throttle', () => {
     cluster.store.store.subscribe((after, before) => recorder.observe(throttled(after), before))
     cluster.pass(10).isStalled = true
     cluster.pass(25).isStalled = false
-    cluster.pass(130)
+    cluster.pass(160)
     return { cluster, recorder }
   }
 
@@ -101,9 +101,11 @@ describe('a throttle', () => {
     })
   })
 
-  it('is not reported as over when its follower becomes degraded', () => {
-    const { recorder } = recorded('orders', (second) => second >= 35 && second < 45)
-    const periods = recorder.finished.flatMap(({ faults }) => faults).filter(({ kind }) => kind === 'throttle_stall')
+  it.each([45, 70])('is over with the stall, if its follower is degraded from 35 s to %i s', (until) => {
+    const { recorder } = recorded('orders', (second) => second >= 35 && second < until)
+    const periods = recorder.finished
+      .flatMap(({ faults = [] }) => faults)
+      .filter(({ kind }) => kind === 'throttle_stall')
     expect(periods).toMatchObject([{ until: startedAt.wall + 50_000 }])
   })
 
