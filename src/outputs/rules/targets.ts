@@ -93,15 +93,16 @@ export const targetRules: readonly Alerting[] = [
         unless on (${exporter}, cluster_id) ${identified('6h')}
         unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down. For the first 12 hours, the
-      # alert must have fired in about the last hour, so that it does not return after the cluster's removal has ended it.
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down. Until 12 hours after the last
+      # scrape, it must have fired in about the last hour, so that it does not return after the cluster's removal ended it.
       or on (${target}) group by (${cluster}) (
         (${fired('KafkaHaNoExporter', '65m')} or (${fired('KafkaHaNoExporter')} unless on (${target}) ${seen('12h')}))
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # While a cluster's id is still remembered, its own targets decide, so that removing them ends its alert.
+      # A cluster that has reported its id within 6 days is left to the part for exporters that are down for over 6 hours,
+      # which ends when their targets are removed. That part lasts 7 days, so the two overlap.
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})
