@@ -791,7 +791,7 @@ groups:
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace) (up == 0 and on (job, namespace, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
-        unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
+        unless on (job, namespace) (present_over_time(kafka_ha_cluster_reachable[6h]) or present_over_time(kafka_ha_clusters[6h]))
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6d])
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.

@@ -106,7 +106,7 @@ export const targetRules: readonly Alerting[] = [
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})
-        unless on (${exporter}) ${seen('6h')}
+        unless on (${exporter}) (${seen('6h')} or present_over_time(kafka_ha_clusters[6h]))
         unless on (${target}) ${identified('6d')}
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.

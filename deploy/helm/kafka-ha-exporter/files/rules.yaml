@@ -1312,7 +1312,7 @@ groups:
             or on (@target@) group by (@cluster@) (
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@exporter@) (up@{selector}@ == 0 and on (@exporter@, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
-              unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+              unless on (@exporter@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) or present_over_time(kafka_ha_clusters@{selector}@[6h]))
               unless on (@target@) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6d])
             )
             # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
