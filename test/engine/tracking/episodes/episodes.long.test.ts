@@ -420,6 +420,27 @@ describe('a hang that only the exporter saw', () => {
     expect(impactOf(cluster.repeat(2, lateProbes).pass(20))).toEqual([['unconfirmed', false]])
   })
 
+  it('is no outage if its probes of the other brokers were late before, during and after it', () => {
+    const cluster = watched()
+    const late = (seconds: number): Alerting => {
+      for (let i = 0; i < seconds; i++) {
+        cluster.slow = new Map([1, 3].map((id) => [id, 1_500 + cluster.seconds]))
+        cluster.pass(1)
+      }
+      return cluster
+    }
+    late(60).hang(2, 3)
+    late(4).resume(2)
+    late(5).slow = new Map()
+    expect(impactOf(cluster.pass(60))).toEqual([['reduced_redundancy', false]])
+    expect(cluster.store.state.failovers.records).toMatchObject([{ members: [{ confirmation: 'refuted' }] }])
+  })
+
+  it('is an outage if the other brokers paused at the same time, because their host may have frozen', () => {
+    const cluster = watched().pass(3).hang(1, 3).hang(2, 3).hang(3, 3).pass(6).resume(1).resume(2).resume(3)
+    expect(impactOf(cluster.respondSlowly([1, 2, 3], 8_500).pass(60))).toEqual([['outage', true]])
+  })
+
   it.each<readonly [string, (cluster: Alerting) => Alerting]>([
     ['no other probe was late', (cluster) => cluster],
     ['one probe of each other broker was late', lateProbes],
