@@ -39,16 +39,17 @@ const maxSlowProbeMs = 3_000
  * - `possible`: another server has had a late probe.
  * - `unlikely`: none has, or Kafka has confirmed the episode.
  *
- * A pause that other servers shared with this one is no evidence, because their host may have frozen. Two episodes are
- * such a pause if they overlap for half of the longer one.
+ * A pause that other servers shared with this one is no evidence, because their host may have frozen. Slow responses
+ * that lasted more than twice as long are no such pause.
  */
 export function ownTroubleOf(situation: Situation, server: ServerKey): 'likely' | 'possible' | 'unlikely' {
   const { at, history } = situation
   const newest = episodesOf(situation, server).episodes.at(-1)
   if (newest === undefined || newest.isConfirmed) return 'unlikely'
-  const isShared = ({ from, until }: ServerEpisode): boolean =>
-    Math.min(until, newest.until) - Math.max(from, newest.from) >=
-    Math.max(until - from, newest.until - newest.from) / 2
+  const isShared = ({ from, until, symptom }: ServerEpisode): boolean => {
+    const overlapMs = Math.min(until, newest.until) - Math.max(from, newest.from)
+    return overlapMs >= (newest.until - newest.from) / 2 && (symptom !== 'slow' || overlapMs >= (until - from) / 2)
+  }
   const records = new Map(
     [...history.episodes].map(([key, record]) => [
       key,
