@@ -778,16 +778,17 @@ groups:
         unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
         unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down. Until 12 hours after the last
-      # scrape, it must have fired in about the last hour, so that it does not return after the cluster's removal ended it.
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+      # For 12 hours after the last scrape, only an alert of the last 65 minutes counts, so that an alert that the cluster's
+      # removal has ended does not return. Later, an older alert counts too, so that the page survives an outage of Prometheus.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[65m]) or (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h]) unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[12h])))
         and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # A cluster that has reported its id within 6 days is left to the part for exporters that are down for over 6 hours,
-      # which ends when their targets are removed. That part lasts 7 days, so the two overlap.
+      # A cluster that has reported its id within 6 days is left out, so that its alert ends when its targets are removed.
+      # While they exist, the clause "The cluster's exporters have been down" covers such a cluster for 7 days.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace) (up == 0 and on (job, namespace, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))

@@ -71,8 +71,9 @@ function offlineDirs(situation: Situation, isFull: boolean): readonly FaultOccur
 }
 
 /**
- * Whether throttled writes stall while a throttled follower is degraded. That follower could stall them by itself, or be
- * degraded by the throttle. So a report neither begins nor ends the throttle's period meanwhile.
+ * Whether writes to partitions with a throttled in-sync replica stall while a throttled follower is degraded. That follower
+ * could stall the writes by itself, or be degraded by the throttle. So a report neither begins nor ends the throttle's
+ * period meanwhile.
  */
 function isThrottleInDoubt(situation: Situation): boolean {
   const { throttle, brokers: degraded } = situation.judgement.degradation ?? {}

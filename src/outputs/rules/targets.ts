@@ -93,16 +93,17 @@ export const targetRules: readonly Alerting[] = [
         unless on (${exporter}, cluster_id) ${identified('6h')}
         unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down. Until 12 hours after the last
-      # scrape, it must have fired in about the last hour, so that it does not return after the cluster's removal ended it.
+      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
+      # For 12 hours after the last scrape, only an alert of the last 65 minutes counts, so that an alert that the cluster's
+      # removal has ended does not return. Later, an older alert counts too, so that the page survives an outage of Prometheus.
       or on (${target}) group by (${cluster}) (
         (${fired('KafkaHaNoExporter', '65m')} or (${fired('KafkaHaNoExporter')} unless on (${target}) ${seen('12h')}))
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # A cluster that has reported its id within 6 days is left to the part for exporters that are down for over 6 hours,
-      # which ends when their targets are removed. That part lasts 7 days, so the two overlap.
+      # A cluster that has reported its id within 6 days is left out, so that its alert ends when its targets are removed.
+      # While they exist, the clause "The cluster's exporters have been down" covers such a cluster for 7 days.
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})

@@ -39,8 +39,8 @@ const maxSlowProbeMs = 3_000
  * - `possible`: another server has had a late probe.
  * - `unlikely`: none has, or Kafka has confirmed the episode.
  *
- * A pause that other servers shared with this one is no evidence, because their host may have frozen. Slow responses
- * that lasted more than twice as long are no such pause.
+ * A pause that other servers shared with this one is no evidence, because their host may have frozen. Another
+ * server's slow episode does count as evidence if more than half of it lies outside this server's episode.
  */
 export function ownTroubleOf(situation: Situation, server: ServerKey): 'likely' | 'possible' | 'unlikely' {
   const { at, history } = situation

@@ -164,8 +164,8 @@ function soonRate({ recent, room }: Pick<Volume, 'recent' | 'room'>): number | u
 
 /**
  * Whether the logs have just shrunk in a step, and the free space does not show it yet. Kafka removes the files of deleted
- * segments a minute later, so no page begins in that minute. A step does not count if the logs also shrank in the
- * minute before, because `logBytes` includes the broker's other disks of the same size.
+ * segments a minute later, so no page begins in that minute. A step that follows another one in the minute before does
+ * not count. Such steps are taken for deletions on another disk of the same size, which `logBytes` includes.
  */
 function awaitsFileDeletion({ recent }: SpaceHistory, rate: number): boolean {
   const logs = recent.flatMap(({ at, logBytes }) => (logBytes === undefined ? [] : { at, level: -logBytes }))
