@@ -1,7 +1,7 @@
 # syntax=docker/dockerfile:1
 
 # The bundle is plain JavaScript with its dependencies included, so one build serves every platform.
-FROM --platform=$BUILDPLATFORM node:24-trixie-slim AS build
+FROM --platform=$BUILDPLATFORM node:26-trixie-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
@@ -18,7 +18,7 @@ COPY docs ./docs
 RUN chmod 644 package.json LICENSE && chmod -R a+rX dist docs /bundled
 
 # Kerberos support: the npm package, compiled for the target platform, and MIT's kinit and kvno with their libraries.
-FROM node:24-trixie-slim AS kerberos
+FROM node:26-trixie-slim AS kerberos
 RUN apt-get update && apt-get install -y --no-install-recommends g++ make python3 libkrb5-dev krb5-user
 WORKDIR /beside
 COPY package.json /tmp/
@@ -33,7 +33,7 @@ RUN bash /tmp/copy-kerberos.sh /files && mkdir -p /files/app/node_modules/kerber
 
 # What only the target kafka_exporter has: BusyBox and the launcher. Start scripts wait for Kafka with `nc -z`, which
 # Debian's BusyBox lacks. Each package keeps its licence and its dpkg entry, by which scanners find it.
-FROM node:24-trixie-slim AS shell
+FROM node:26-trixie-slim AS shell
 RUN apt-get update && apt-get install -y --no-install-recommends busybox netcat-traditional
 RUN mkdir -p /commands /files/app/dist /files/var/lib/dpkg/status.d && \
     cp /usr/bin/busybox /commands/ && cp /usr/bin/nc.traditional /commands/nc && \
@@ -47,7 +47,7 @@ COPY --chmod=755 deploy/kafka_exporter/kafka_exporter.sh /commands/kafka_exporte
 RUN ln -s kafka_exporter /commands/kafka-ha-exporter && ln -s main.js /files/app/dist/kafka_exporter
 
 # What both images have.
-FROM gcr.io/distroless/nodejs24-debian13:nonroot AS runtime
+FROM gcr.io/distroless/nodejs26-debian13:nonroot AS runtime
 # The commit, and the URL of its repository. `npm version` sets the version.
 ARG REVISION=""
 ARG SOURCE=""

@@ -1,7 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { optimizeLater } from './testbed/helpers/v8-flags.ts'
 
 // No project sets `retry`: a retry would hide a wrong value.
 // A real cluster takes most of two cores, so these files run one at a time.
@@ -9,7 +8,6 @@ const onClusters = { fileParallelism: false, testTimeout: 300_000, hookTimeout: 
 const withoutCluster = {
   // With isolation, half of the run time goes into loading the same modules for each file.
   isolate: false,
-  execArgv: [...optimizeLater],
   // The timeouts only catch tests that hang: a busy machine may be twenty times slower than an idle one.
   testTimeout: 120_000,
   hookTimeout: 120_000,
@@ -43,7 +41,7 @@ export default defineConfig({
     // Outside CI, the default writes a missing snapshot and passes. `--update` overrides this.
     update: 'none',
     // Without it, a run of one file spends most of its time compiling the sources again.
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     projects: [
       {
         test: {
@@ -81,7 +79,6 @@ export default defineConfig({
           name: 'browser',
           include: [`${inBrowser}/*.test.ts`],
           isolate: false,
-          execArgv: [...optimizeLater],
           // The timeouts only catch tests that hang.
           testTimeout: 120_000,
           hookTimeout: 120_000,

@@ -7,8 +7,8 @@ import { waitUntil } from '../testbed/helpers/wait.ts'
 import { launchMeasured } from './launch.ts'
 import { formatSpread, formatTable, spreadOf } from './figures.ts'
 
-const help = `CPU time (user and system) of the commands that end by themselves, against an exporter on a healthy fake cluster. The commands
-run without NODE_EXTRA_CA_CERTS, with which Node 20 parses all CA certificates before any script starts. Needs bash.
+const help = `CPU time (user and system) of the commands that end by themselves, against an exporter on a healthy fake cluster.
+Needs bash.
 
   npm run bench -- commands [--partitions N] [--rounds N] [--check-rounds N] [--node PATH] [--beside DIR]... [--peer PATH]
 

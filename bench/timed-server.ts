@@ -51,7 +51,7 @@ export async function startTimedServer(deps: Omit<Parameters<typeof routes>[0], 
   }
 }
 
-/** The environment lacks NODE_EXTRA_CA_CERTS, with which Node 20 parses all CA certificates at its start. */
+/** The command gets a bare environment, because variables such as NODE_EXTRA_CA_CERTS slow down Node's start. */
 function timeCommand(command: readonly string[]): ReturnType<TimedServer['command']> {
   const env = { PATH: process.env['PATH'], TIMEFORMAT: '%3U %3S' }
   return new Promise((resolve) => {

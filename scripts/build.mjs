@@ -16,7 +16,7 @@ const options = {
   splitting: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20.19',
+  target: 'node26',
   // A lazily imported CommonJS module loses its named exports, and the AWS SDK imports its providers lazily.
   mainFields: ['module', 'main'],
   define: {
@@ -92,7 +92,7 @@ function leaveOutExporter() {
 }
 
 /**
- * Loads Node's own modules with `require`. An `import` evaluates every lazy export: on Node 22 and newer, importing
+ * Loads Node's own modules with `require`. An `import` evaluates every lazy export: importing
  * `node:http` loads `WebSocket` and with it the whole of undici. The suffix makes a stub for each importer's name,
  * because one that all share would become one more file to load.
  */

@@ -112,6 +112,6 @@ source=${SOURCE:-file://$checkout}
 build "$image"
 build "$image:kafka_exporter" --target kafka_exporter
 buildah rmi --prune >/dev/null
-node --import tsx testbed/image/check.ts "$image" "$revision" "$source"
-node --import tsx testbed/image/check-drop-in.ts "$image:kafka_exporter"
+node testbed/image/check.ts "$image" "$revision" "$source"
+node testbed/image/check-drop-in.ts "$image:kafka_exporter"
 echo "built and checked in $SECONDS s"

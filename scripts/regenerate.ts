@@ -11,7 +11,6 @@ const isSlow = (file: string): boolean => /\.(?:slow|long)\.test\.ts$/.test(file
 
 type Command = readonly string[]
 
-const script = (...args: Command): Command => ['--import', 'tsx', ...args]
 const updateSnapshots = (files: readonly string[]): readonly Command[] => [
   ['node_modules/vitest/vitest.mjs', 'run', ...files, '--update'],
   // Vitest does not format the inline snapshots that it writes.
@@ -20,8 +19,8 @@ const updateSnapshots = (files: readonly string[]): readonly Command[] => [
 
 /** In order: later steps read the rule files that `docs` writes. Each command is a list of arguments for Node. */
 const steps: Readonly<Record<string, { readonly about: string; readonly commands: readonly Command[] }>> = {
-  docs: { about: "the rule files, the schemas and the manual's tables", commands: [script('scripts/docs/main.ts')] },
-  dashboards: { about: "the dashboards' JSON", commands: [script('dashboards/build.ts')] },
+  docs: { about: "the rule files, the schemas and the manual's tables", commands: [['scripts/docs/main.ts']] },
+  dashboards: { about: "the dashboards' JSON", commands: [['dashboards/build.ts']] },
   snapshots: {
     about: 'the golden files and snapshots of the unit tests',
     commands: updateSnapshots(withSnapshots.filter((file) => !isSlow(file))),
@@ -30,7 +29,7 @@ const steps: Readonly<Record<string, { readonly about: string; readonly commands
     about: 'the snapshots of the slow and long tests; needs promtool and amtool',
     commands: [['scripts/build-first.mjs'], ...updateSnapshots(withSnapshots.filter(isSlow))],
   },
-  recordings: { about: "the recordings' outputs", commands: [script('test/suites/recordings/main.ts', '--update')] },
+  recordings: { about: "the recordings' outputs", commands: [['test/suites/recordings/main.ts', '--update']] },
 }
 
 const wanted = process.argv.slice(2)

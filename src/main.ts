@@ -3,6 +3,14 @@
 import { buildInfo } from './commands/cli/build-info.ts'
 import { surviveHangups } from './commands/cli/signals.ts'
 
+// npm only warns about `engines`. An older Node would start the exporter, and fail later, perhaps in an outage.
+const minNodeMajor = 26
+if (Number.parseInt(buildInfo.node) < minNodeMajor) {
+  console.error(`kafka-ha-exporter needs Node ${minNodeMajor} or newer, but this is Node ${buildInfo.node}`)
+  // The subcommands use this code for "unknown".
+  process.exit(3)
+}
+
 const [argv, env] = [process.argv.slice(2), process.env]
 const [name = '', ...rest] = argv
 

@@ -150,7 +150,7 @@ describe('stop', () => {
       await app.stop()
       // A pending connection attempt times out after 3 s, so anything that is still open after 10 s is a leak.
       setTimeout(() => process.exit(3), 10_000).unref()`
-    const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script])
+    const child = spawn(process.execPath, ['--input-type=module', '-e', script])
     notifyChild = () => void child.stdin.end()
     let output = ''
     child.stdout.on('data', (text: Buffer) => (output += text.toString()))

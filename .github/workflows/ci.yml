@@ -12,20 +12,15 @@ concurrency:
 
 jobs:
   test:
-    name: Node ${{ matrix.node }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      # The job ci runs Node 24.
-      matrix: { node: [20, 22, 26] }
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with: { persist-credentials: false }
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
-        with: { node-version: '${{ matrix.node }}', cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
-        with: { distribution: temurin, java-version: 17 }
+        with: { distribution: temurin, java-version: 25 }
       # promtool and amtool check the rules.
       - run: sudo scripts/apt-install.sh prometheus prometheus-alertmanager
       - run: npm ci
@@ -64,7 +59,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with: { persist-credentials: false }
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
-        with: { node-version: 24, cache: npm }
+        with: { node-version: 26, cache: npm }
       - id: list
         shell: bash
         run: |
@@ -84,9 +79,9 @@ jobs:
         # The upgrade tests build earlier releases from the history.
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
-        with: { node-version: 24, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
-        with: { distribution: temurin, java-version: 17 }
+        with: { distribution: temurin, java-version: 25 }
       - name: Install micromamba, with which the suites of a release install Kubernetes
         if: startsWith(github.ref, 'refs/tags/v')
         run: |
@@ -205,7 +200,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with: { persist-credentials: false }
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
-        with: { node-version: 24, registry-url: 'https://registry.npmjs.org' }
+        with: { node-version: 26, registry-url: 'https://registry.npmjs.org' }
       - run: npm ci
       - name: Set the package's repository, which the provenance must match
         run: npm pkg set "repository.url=git+https://github.com/$GITHUB_REPOSITORY.git"
@@ -242,7 +237,7 @@ jobs:
         with: { persist-credentials: false }
       # This Node goes into the archive.
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
-        with: { node-version: 24, check-latest: true }
+        with: { node-version: 26, check-latest: true }
       - run: npm ci --ignore-scripts
       - run: npx vitest run --project integration test/suites/integration/archive.test.ts
       - run: node scripts/archive.mjs

@@ -9,7 +9,7 @@ import type * as partsModule from './parts.ts'
 import type { Scenario } from './scenarios.ts'
 import { cpuMsSince } from '../../testbed/helpers/cpu.ts'
 
-/** Bundle the sources as the build does, because code compiled by tsx is slower than the code that users run. */
+/** Bundle the sources as the build does, to measure the code that users run. */
 const bundle = new URL('../../dist/bench-refresh.js', import.meta.url)
 await build({
   entryPoints: [fileURLToPath(new URL('parts.ts', import.meta.url))],

@@ -101,7 +101,7 @@ export class MeasuredProcess {
 
   static async start(file: 'ours.ts' | 'peer.ts', partitions: number): Promise<MeasuredProcess> {
     const child = fork(new URL(file, import.meta.url), [String(partitions)], {
-      execArgv: ['--import', 'tsx', '--expose-gc', '--max-old-space-size=8192'],
+      execArgv: ['--expose-gc', '--max-old-space-size=8192'],
     })
     const [port] = (await once(child, 'message', { signal: AbortSignal.timeout(startsWithinMs) })) as [number]
     return new MeasuredProcess(child, port)

@@ -1,7 +1,7 @@
 /** The committed schemas against the real loader: they accept whatever it accepts. */
 import { readFileSync } from 'node:fs'
-import Ajv from 'ajv'
-import fc from 'fast-check'
+import { Ajv } from 'ajv'
+import * as fc from 'fast-check'
 import { globSync } from 'tinyglobby'
 import { expect, it } from 'vitest'
 import { parseConfigFile } from '../../src/config/input/config-file.ts'
@@ -76,7 +76,7 @@ it('accept each option in every spelling that its parser takes', () => {
   expect(refusedAmong(accepted.flat().map((entry) => nested([entry])))).toEqual([])
 })
 
-it('accept random files that load, and what --config.check prints for them', () => {
+it('accept random files that load, and what --config.check prints for them', async () => {
   const anyName = fc.constantFrom(...fileOptions)
   const entry = fc.oneof(
     { weight: 8, arbitrary: fc.constantFrom(...accepted).chain((entries) => fc.constantFrom(...entries)) },
@@ -101,7 +101,7 @@ it('accept random files that load, and what --config.check prints for them', () 
     loadedFiles++
     expect(refusedAmong([file, ...mappingsIn([loaded.file])])).toEqual([])
   })
-  fc.assert(property, runs(100))
+  await fc.assert(property, runs(100))
   expect(loadedFiles).toBeGreaterThan(20)
 })
 

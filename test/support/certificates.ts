@@ -1,11 +1,16 @@
 /** Issues X.509 certificates (RFC 5280) whose validity is exact to the second, which openssl before 3.4 makes hard. */
-import { generateKeyPairSync, randomBytes, sign, X509Certificate, type KeyPairKeyObjectResult } from 'node:crypto'
+import { generateKeyPairSync, randomBytes, sign, X509Certificate, type KeyObject } from 'node:crypto'
+
+interface KeyPair {
+  readonly publicKey: KeyObject
+  readonly privateKey: KeyObject
+}
 
 export const dayMs = 86_400_000
 
 export interface Issued {
   readonly name: string
-  readonly keys: KeyPairKeyObjectResult
+  readonly keys: KeyPair
   /** PEM. */
   readonly cert: string
   readonly key: string
@@ -22,7 +27,7 @@ interface Request {
   /** The start of the validity, relative to now. `untilMs` is its end. */
   readonly fromMs?: number
   readonly untilMs?: number
-  readonly keys?: KeyPairKeyObjectResult
+  readonly keys?: KeyPair
 }
 
 function der(tag: number, ...parts: readonly Buffer[]): Buffer {

@@ -114,10 +114,6 @@ export async function readStatus(metricsUrl: string): Promise<Status> {
   return JSON.parse(await read(new URL('/api/v1/status', metricsUrl).href)) as Status
 }
 
-/**
- * Reads a URL without `fetch`. Node 20's fetch can stay pending for ever if it is aborted during a compressed body,
- * which would end the polls.
- */
 function read(url: string): Promise<string> {
   return fetchText(url, false, AbortSignal.timeout(SCRAPE_DEADLINE_MS))
 }

@@ -2,7 +2,7 @@
  * Runs the built `failover-test` for a stop, a kill and a network cut on one real cluster, and compares each result with
  * an independent producer. Needs root on Linux. Exits with 1 if a figure disagrees.
  *
- *     node --import tsx testbed/drills/failover-test.ts zookeeper|kraft [VERSION]
+ *     node testbed/drills/failover-test.ts zookeeper|kraft [VERSION]
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -30,7 +30,7 @@ async function requestsPerMinute(build: string, flags: readonly string[]): Promi
 
 const { against, kraft } = parseArgs({ options: { against: { type: 'string' }, kraft: { type: 'boolean' } } }).values
 if (against === undefined) {
-  console.log('node --import tsx testbed/migration/requests.ts --against BUILT_CHECKOUT [--kraft]')
+  console.log('node testbed/migration/requests.ts --against BUILT_CHECKOUT [--kraft]')
   process.exit(2)
 }
 const cluster = await startCluster({

@@ -23,7 +23,7 @@ export async function buildRecordingExporter(directory: string): Promise<void> {
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     external: ['kerberos', '@aws-sdk/credential-provider-node'],
     banner: {
       js: "import { createRequire as requireOf } from 'node:module'\nconst require = requireOf(import.meta.url)",

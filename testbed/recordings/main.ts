@@ -17,11 +17,7 @@ npm run record -- NAME run COMMAND...       any command that starts $TESTBED_EXP
 The recording is saved even if a check fails. Then write its expected outputs: npm run replay -- --update NAME`
 
 function commandOf(kind: string | undefined, args: readonly string[], directory: string): readonly string[] {
-  const tool = (path: string): string[] => [
-    process.execPath,
-    '--import=tsx',
-    fileURLToPath(new URL(path, import.meta.url)),
-  ]
+  const tool = (path: string): string[] => [process.execPath, fileURLToPath(new URL(path, import.meta.url))]
   if (kind === 'drill') return [...tool('../drills/main.ts'), ...args]
   const oracle = [`--out=${join(directory, 'night')}`, `--exporter=${directory}`]
   if (kind === 'night') return [...tool('../nights/main.ts'), ...oracle, ...args]

@@ -119,20 +119,19 @@ export function supportsZookeeper(version: string): boolean {
   return Number(version.split('.')[0]) < 4
 }
 
-/** The servers of Kafka 4 are compiled for Java 17. */
-function minJavaVersion(version: string): number {
-  return supportsZookeeper(version) ? 11 : 17
-}
+const minJavaVersion = 25
 
 /** One line on what to install to run this version, or undefined if nothing is missing. Downloads nothing. */
 async function missingTools(version: string): Promise<string | undefined> {
-  const [java, oldest] = [await javaVersion(), minJavaVersion(version)]
+  const java = await javaVersion()
   const hasJars = kafkaHome()?.version === version || existsSync(join(cacheRoot(), version))
   const found = `found ${java ?? 'none'}${javaCommand() === 'java' ? '' : ' in JAVA_HOME'}`
-  const needsJava = java === undefined || java < oldest
+  const needsJava = java === undefined || java < minJavaVersion
   const needsMaven = !hasJars && !hasMaven()
   const tools = [
-    ...(needsJava ? [{ name: `Java ${oldest} or newer (${found})`, apt: 'default-jdk-headless' }] : []),
+    ...(needsJava
+      ? [{ name: `Java ${minJavaVersion} or newer (${found})`, apt: `openjdk-${minJavaVersion}-jdk-headless` }]
+      : []),
     ...(needsMaven ? [{ name: 'Maven', apt: 'maven' }] : []),
   ]
   if (tools.length === 0) return undefined

@@ -26,7 +26,7 @@ export function exchange(
       resolve(Buffer.concat(chunks))
     }
     socket.on('connect', () => (enough === 0 ? done() : socket.write(request)))
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       chunks.push(chunk)
       if (isEnough(Buffer.concat(chunks))) done()
     })

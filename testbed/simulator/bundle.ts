@@ -10,7 +10,6 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build, type Plugin } from 'esbuild'
-import { optimizeLater } from '../helpers/v8-flags.ts'
 
 const here = dirname(fileURLToPath(import.meta.url))
 
@@ -44,7 +43,7 @@ export async function bundle(entry: string, outfile: string): Promise<void> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     // Bundled CommonJS packages call `require` for Node's modules.
     banner: {
       js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url)",
@@ -61,7 +60,7 @@ export async function runBundled(entry: string, nodeFlags: readonly string[] = [
     const main = join(directory, 'main.mjs')
     await bundle(entry, main)
     // Nearly all objects die young, so a larger young generation saves most collections.
-    const args = ['--max-semi-space-size=64', ...optimizeLater, ...nodeFlags, main, ...process.argv.slice(2)]
+    const args = ['--max-semi-space-size=64', ...nodeFlags, main, ...process.argv.slice(2)]
     return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1
   } finally {
     rmSync(directory, { recursive: true })

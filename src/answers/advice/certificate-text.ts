@@ -1,6 +1,5 @@
 /** The sentences about TLS certificates: which one expires when, what that does to clients, and how to renew it. */
 import { validityText } from '../../model/facts/certificates.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers, capitalize, list, truncate } from '../../model/text/text.ts'
 import {
   certificatesOf,
@@ -26,7 +25,7 @@ const isOutdatedCopy = ({ certificate }: CertificateVerdict): boolean => certifi
 
 function holdersText(verdicts: CertificateVerdicts): string {
   const ids = verdicts.flatMap(({ broker }) => broker ?? []).sort((a, b) => a - b)
-  const others = groupBy(
+  const others = Map.groupBy(
     verdicts.filter(({ broker }) => broker === undefined),
     ({ kind }) => kind,
   )
@@ -43,7 +42,7 @@ function holdersText(verdicts: CertificateVerdicts): string {
  * phrase. Server certificates that are in the same state share one.
  */
 function subjectsOf(verdicts: CertificateVerdicts) {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     verdicts.toSorted((a, b) => a.certificate.notAfter - b.certificate.notAfter),
     (each) =>
       each.isCa

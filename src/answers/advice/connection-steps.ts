@@ -1,5 +1,4 @@
 /** The steps for a broker that runs, but to which the exporter cannot open a connection. */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { isRejection, type Failure } from '../../model/helpers/result.ts'
 import { accessCauseOf, type AccessCause } from '../../engine/tracking/faults/no-access.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -22,7 +21,7 @@ export function bySameFailure(situation: Situation, ids: readonly number[]): rea
     const cause = failure?.sign === 'login_unanswered' ? failure.sign : failure && accessCauseOf(failure)
     return `${situation.judgement.brokers.get(id)?.state} ${cause}`
   }
-  return [...groupBy(ids, keyOf).values()]
+  return [...Map.groupBy(ids, keyOf).values()]
 }
 
 export function accessStep(situation: Situation, ids: readonly number[]): Step {

@@ -1,5 +1,4 @@
 /** The steps for leaderless partitions whose replicas are running, and their sentences. */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { brokers, capitalize, count, list, truncate } from '../../model/text/text.ts'
 import { offlinePartitions, type ForcedElection } from '../../engine/questions/data-loss/offline-partitions.ts'
@@ -54,7 +53,7 @@ function nextBatch(situation: Situation): { readonly isReady: boolean; readonly 
   const forced = offlinePartitions(situation).forced.filter((each) => !needsManualElection(situation, each))
   const misordered = forced.filter(({ elected, best }) => elected !== best)
   if (misordered.length > 0) return { isReady: false, batch: misordered.slice(0, maxReordered) }
-  const byTopic = [...groupBy(forced.slice(0, maxElected.partitions), ({ topic }) => topic).values()]
+  const byTopic = [...Map.groupBy(forced.slice(0, maxElected.partitions), ({ topic }) => topic).values()]
   return { isReady: true, batch: byTopic.slice(0, maxElected.topics).flat() }
 }
 
@@ -150,7 +149,7 @@ function electWords(batch: readonly ForcedElection[], situation: Situation): Ste
   }
   // Name the partitions, and never use --all-topic-partitions. That option also affects partitions that ACLs hide, or
   // that go offline before the command runs.
-  const command = [...groupBy(batch, ({ topic }) => topic)].map(ofTopic).join('; ')
+  const command = [...Map.groupBy(batch, ({ topic }) => topic)].map(ofTopic).join('; ')
   const has = (evidence: ForcedElection['evidence']): boolean => batch.some((each) => each.evidence === evidence)
   const outcome = has('unknown')
     ? 'Not known whether it has all records: first compare the replicas with kafka-log-dirs.sh.'

@@ -3,7 +3,6 @@ import { exitingVoters, type ExitingVoter } from '../../engine/questions/quorum/
 import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { quoteText } from '../../model/facts/log-errors.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, list } from '../../model/text/text.ts'
 import type { Step, StepReason, StepTarget } from './recovery.ts'
 import { byNumber, targetsText, type Words } from './step-words.ts'
@@ -17,7 +16,7 @@ export function exitingVoterSteps(situation: Situation): readonly Step[] {
     id: voter.address ?? String(voter.id),
     name: nameOf(voter),
   })
-  return [...groupBy(exitingVoters(situation), ({ error }) => error.kind).values()].flatMap((voters) =>
+  return [...Map.groupBy(exitingVoters(situation), ({ error }) => error.kind).values()].flatMap((voters) =>
     voters.slice(0, 1).map(({ kind, error }): Step => ({
       action: 'repair',
       kind,

@@ -2,7 +2,6 @@
  * Decides who can carry out a step on a managed service, and replaces the provider's steps with one step that the user
  * can carry out.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 import { list, truncate } from '../../model/text/text.ts'
 import type { Action, StepReason, Step } from './recovery.ts'
@@ -59,17 +58,19 @@ export function forService(service: ServiceTraits, steps: readonly Step[]): read
   const own = steps.filter((step) => isForUser[step.action](step, service))
   const others = steps.filter((step) => !own.includes(step))
   const actions = others.filter(({ action }) => action !== 'wait')
-  const merged = [...groupBy(actions.length > 0 ? actions : others, ({ kind }) => kind)].map(([kind, same]): Step => {
-    const targets = [...new Map(same.flatMap((step) => step.targets).map((each) => [each.id, each])).values()]
-    targets.sort((a, b) => Number(a.id) - Number(b.id))
-    return {
-      action: actions.length > 0 ? 'escalate' : 'wait',
-      kind,
-      targets,
-      needed: targets.length,
-      reason: 'managed',
-    }
-  })
+  const merged = [...Map.groupBy(actions.length > 0 ? actions : others, ({ kind }) => kind)].map(
+    ([kind, same]): Step => {
+      const targets = [...new Map(same.flatMap((step) => step.targets).map((each) => [each.id, each])).values()]
+      targets.sort((a, b) => Number(a.id) - Number(b.id))
+      return {
+        action: actions.length > 0 ? 'escalate' : 'wait',
+        kind,
+        targets,
+        needed: targets.length,
+        reason: 'managed',
+      }
+    },
+  )
   return [...own, ...merged]
 }
 

@@ -6,7 +6,6 @@
  * remedy: the first rule that applies decides.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { isFailoverOverdue, isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
@@ -276,7 +275,7 @@ export const cautionsOfProblem: Cautions = (situation, problem) =>
 
 /** All current problems, in the order of `planners`, except that slow brokers follow whatever is down. */
 export const problemsOf = memoize((situation: Situation): readonly Problem[] => {
-  const found = [...groupBy(shownFaults(situation, problemKinds), ({ kind }) => kind)].flatMap(([kind, faults]) => {
+  const found = [...Map.groupBy(shownFaults(situation, problemKinds), ({ kind }) => kind)].flatMap(([kind, faults]) => {
     const isPlanned = faults.some((fault) => fault.isPlanned)
     return plansFor(situation, kind, faults).map((plan): Problem => {
       const needed = withQuorumFirst(situation, withoutForecasts(situation, plan.steps))

@@ -3,7 +3,6 @@
  * bring back a server. If a server would only exit again, a repair step comes before its start.
  */
 import { isPodCause } from '../../model/facts/pod-state.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { isFailedStart, type ServerExit } from '../../engine/subjects/brokers/exit-causes.ts'
@@ -393,7 +392,7 @@ function groupsByAction<Each>(
   failureOf: (server: Each) => FailureReason | undefined,
   needed: number,
 ): readonly (readonly [Action, readonly Each[]])[] {
-  const groups = [...groupBy(servers, (server) => recoveryAction(failureOf(server)))]
+  const groups = [...Map.groupBy(servers, (server) => recoveryAction(failureOf(server)))]
   const enough = needed < servers.length ? groups.filter(([, group]) => group.length >= needed) : []
   const [chosen] = byEffort.flatMap((easiest) => enough.filter(([action]) => action === easiest))
   return chosen === undefined ? groups : [chosen]
@@ -618,7 +617,7 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
     // A server that started too early needs no repair: the start steps restore the quorum that it waited for.
     return exit === undefined || failedStart?.isEarly === true ? [] : { server, exit, isCertain: cause !== undefined }
   })
-  const alike = groupBy(causes, ({ exit, isCertain }) => `${isCertain} ${exit.detail} ${exit.error}`)
+  const alike = Map.groupBy(causes, ({ exit, isCertain }) => `${isCertain} ${exit.detail} ${exit.error}`)
   const repairs = [...alike.values()].flatMap((group): Step | readonly Step[] => {
     const [{ exit, isCertain } = {}] = group
     if (exit === undefined) return []

@@ -3,7 +3,6 @@
  * advice/replication-faults.ts decides what to do about them.
  */
 import { degradedAdvice, maxNamedFaults, type DegradedAdvice, type SlowBrokers } from './replication-faults.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers, bytesText, capitalize, count, durationText, list, records, truncate } from '../../model/text/text.ts'
 import {
   stillWorks,
@@ -101,7 +100,7 @@ export function causeSentences(situation: Situation): readonly string[] {
 
 /** One sentence for each cause of the canary's failures. */
 export function canarySentences(failures: readonly (readonly [number, CanaryFailure])[]): readonly string[] {
-  const byCause = groupBy(failures, ([, failure]) => canaryCauseText(failure))
+  const byCause = Map.groupBy(failures, ([, failure]) => canaryCauseText(failure))
   return [...byCause]
     .slice(0, maxNamedFaults)
     .map(([cause, group]) => `Canary writes through ${brokers(group.map(([leader]) => leader))} fail: ${cause}.`)

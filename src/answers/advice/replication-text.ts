@@ -2,7 +2,6 @@
  * The sentences for the steps of replication-faults.ts: what to do about degraded brokers, broken links, stuck replicas,
  * stalled writes and throttles.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers } from '../../model/text/text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { hasStuckRequest } from '../../engine/subjects/brokers/details.ts'
@@ -138,7 +137,7 @@ function deleteCommands(
   type: 'broker' | 'topic',
   entities: readonly (readonly [number | string, readonly string[]])[],
 ): string {
-  const commands = [...groupBy(entities, ([, keys]) => keys.join())].map(([keys, group]) => {
+  const commands = [...Map.groupBy(entities, ([, keys]) => keys.join())].map(([keys, group]) => {
     const names = group.map(([name]) => String(name))
     return tools.deleteConfigs(type, names, keys)
   })

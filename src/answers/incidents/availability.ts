@@ -5,7 +5,6 @@
  * topic.
  */
 import type { Availability, AvailabilityQuery } from '../../model/records/availability.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { topicsByName } from '../../model/facts/topology.ts'
 import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import {
@@ -242,7 +241,7 @@ export class AvailabilityRecorder {
    * the day, in case they are not really deleted: a starting broker can list too few topics.
    */
   #keepDeleted(names: readonly string[], maxUnaffected = maxTopics): void {
-    const byLostWrites = groupBy(names, (name) => {
+    const byLostWrites = Map.groupBy(names, (name) => {
       const topic = this.#topics.get(name)
       return topic !== undefined && hasLostWrites(topic)
     })

@@ -1,6 +1,5 @@
 /** Turns a record into the incident that people read. causes.ts, ending.ts and worst.ts find the parts of its story. */
 import type { Event, Incident, IncidentDataLoss, ServerEpisode, Span } from '../../model/records/incident.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, durationText, records } from '../../model/text/text.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { resolveAfterMs } from '../../engine/tracking/alert-lifecycle/alerts.ts'
@@ -188,7 +187,7 @@ function failedOverAt(record: IncidentRecord, now: number): number | undefined {
  * separate events would repeat them.
  */
 function sharedElections(record: IncidentRecord): readonly Event[] {
-  const byTime = groupBy(
+  const byTime = Map.groupBy(
     record.losses.filter((failure) => hasElection(failure, record)),
     ({ electedAt = 0 }) => electedAt,
   )

@@ -7,7 +7,6 @@
  * The three time limits are choices. Smaller ones would split slow restarts or report them as failures. Larger ones
  * would join unrelated work, or report failures as restarts.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { GroupImpact, TopicImpact } from '../../model/records/incident.ts'
 import { diagnose } from './causes.ts'
 import { isDataAtRisk } from './draft.ts'
@@ -241,7 +240,7 @@ export function joined(earlier: Record, later: Record): Record {
 }
 
 function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
-  const topics = [...groupBy([...a.topics, ...b.topics], ({ topic }) => topic).values()].map((parts) =>
+  const topics = [...Map.groupBy([...a.topics, ...b.topics], ({ topic }) => topic).values()].map((parts) =>
     parts.reduce((sum, part): TopicImpact => ({
       ...sum,
       unwritableMs: sum.unwritableMs + part.unwritableMs,
@@ -250,8 +249,8 @@ function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
       offline: unionOfOffline(sum.offline, part.offline),
     })),
   )
-  const groups = [...groupBy([...(a.groups ?? []), ...(b.groups ?? [])], ({ group }) => group).values()].map((parts) =>
-    parts.reduce((sum, part): GroupImpact => ({ ...sum, stalledMs: sum.stalledMs + part.stalledMs })),
+  const groups = [...Map.groupBy([...(a.groups ?? []), ...(b.groups ?? [])], ({ group }) => group).values()].map(
+    (parts) => parts.reduce((sum, part): GroupImpact => ({ ...sum, stalledMs: sum.stalledMs + part.stalledMs })),
   )
   return {
     span: a.span && b.span ? { from: a.span.from, until: b.span.until } : (a.span ?? b.span),

@@ -3,7 +3,6 @@
  * incident. A warning is the condition of any alert, from the moment it holds. That can be minutes before the alert fires.
  */
 import type { Warning } from '../../model/records/incident.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { truncate } from '../../model/text/text.ts'
 import { isFiring, labelWords, type Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
@@ -68,7 +67,7 @@ export function nextWarnings(
       const subject = labelWords(alert.labels).join(', ')
       return { name: alert.name, subject, text: '', at: now, seenAt: now, firedAt: firedAtOf(alert) }
     })
-  return [...groupBy([...continued, ...begun].sort(byRelevance), ({ name }) => name).values()]
+  return [...Map.groupBy([...continued, ...begun].sort(byRelevance), ({ name }) => name).values()]
     .flatMap((ofAlert) => ofAlert.slice(0, maxOfOneAlert))
     .sort(byRelevance)
     .slice(0, maxWarnings)

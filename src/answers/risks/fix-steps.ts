@@ -10,7 +10,6 @@ import { riskText } from './risk-text.ts'
 import { reassignmentJson } from './replica-placement.ts'
 import { maxTopicsInCommand, topicFixes, type MinIsrChange, type TopicFixes } from './topic-fixes.ts'
 import { safeMinIsr, safeReplicationFactor } from '../../model/facts/configs.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { brokers, capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
@@ -513,7 +512,7 @@ function rackCount({ judgement }: State): number {
 
 function minIsrCommands(tools: KafkaTools, changes: readonly MinIsrChange[]): readonly string[] {
   const printable = changes.filter(({ topic }) => isPrintable(topic))
-  return [...groupBy(printable, ({ minIsr }) => minIsr)].map(([minIsr, group]) =>
+  return [...Map.groupBy(printable, ({ minIsr }) => minIsr)].map(([minIsr, group]) =>
     tools.setTopicConfig(
       group.map(({ topic }) => topic),
       `min.insync.replicas=${minIsr}`,

@@ -1,6 +1,5 @@
 /** Says which clients cannot work because of an internal topic, and how to fix that. */
 import { code } from '../advice/sentences.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, count, fullList } from '../../model/text/text.ts'
 import type { UnusableTopic } from '../../engine/questions/groups/internal-topics.ts'
 import type { KafkaTools } from '../advice/commands.ts'
@@ -17,7 +16,7 @@ export function unusableReason(topics: readonly UnusableTopic[]): string {
     cause === 'min_isr'
       ? `Kafka cannot write to ${names}, whose min ISR is above the replication factor of ${replicas}.`
       : `Kafka cannot create ${names} with ${replicas} replicas on ${count(brokers, cause === 'brokers_down' ? 'running broker' : 'broker')}.`
-  return [...groupBy(topics, ({ cause, replicas }) => `${cause} ${replicas}`).values()]
+  return [...Map.groupBy(topics, ({ cause, replicas }) => `${cause} ${replicas}`).values()]
     .flatMap((same) => same.slice(0, 1).map((first) => reasonOf(first, fullList(same.map(({ topic }) => topic)))))
     .join(' ')
 }

@@ -1,5 +1,4 @@
 /** What planned work has left behind, with the commands that remove it. The status has these as notes, `check` as steps. */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { ThrottleKeys } from '../../engine/subjects/partitions/throttles.ts'
 import type { RiskDetail, RiskKind } from '../../engine/questions/risks/kinds.ts'
 import { riskDetail } from '../../engine/questions/risks/risks.ts'
@@ -47,7 +46,7 @@ function throttleCommands(
   tools: KafkaTools,
 ): readonly string[] {
   const deletions = (type: 'broker' | 'topic', entities: readonly (readonly [number | string, readonly string[]])[]) =>
-    [...groupBy(entities, ([, keys]) => keys.join())].map(([keys, same]) =>
+    [...Map.groupBy(entities, ([, keys]) => keys.join())].map(([keys, same]) =>
       tools.deleteConfigs(
         type,
         same.map(([name]) => String(name)),

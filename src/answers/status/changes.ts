@@ -4,7 +4,6 @@
  */
 import { abandonedWorkText } from '../../model/text/abandoned-work.ts'
 import { isMilestone, pageText, type Entry, type KindName } from '../journal/kinds.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { LogEvent } from '../../model/facts/log-event.ts'
 import { brokers } from '../../model/text/text.ts'
 
@@ -88,7 +87,7 @@ function changeTexts(entries: readonly Entry[]): ReadonlyMap<Entry, string> {
     const text = changeText(entry)
     return text === undefined ? [] : [{ entry, text, broker: entry.fields['broker'] }]
   })
-  const alike = groupBy(lines, (line) =>
+  const alike = Map.groupBy(lines, (line) =>
     typeof line.broker === 'number'
       ? JSON.stringify([
           pageText({ ...line.entry, fields: { ...line.entry.fields, broker: anyBroker } }),

@@ -1,7 +1,6 @@
 /** The wording for consumer groups and transactions that are stalled, and for coordinators that are loading. */
 import { code } from '../advice/sentences.ts'
 import type { KafkaTools } from '../advice/commands.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { brokers, count, nameText, truncate } from '../../model/text/text.ts'
@@ -11,7 +10,7 @@ import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.t
 import type { Wording } from './finding.ts'
 
 export function stalledGroupTexts(all: readonly StalledGroup[]): readonly Wording[] {
-  return [...groupBy(all, ({ cause }) => cause)].map(([cause, groups]) => stalledGroups(cause, groups))
+  return [...Map.groupBy(all, ({ cause }) => cause)].map(([cause, groups]) => stalledGroups(cause, groups))
 }
 
 const keepRunning = 'Wait, and do not restart a broker that is loading: the next coordinator would have to start over.'
@@ -44,7 +43,7 @@ export function stalledTransactionsText({ stalled, all }: ShownFault<'transactio
 }
 
 export function slowLoadTexts(faults: readonly ShownFault<'coordinator_loading'>[]): readonly Wording[] {
-  return [...groupBy(faults, ({ detail }) => detail)].map(([kind, loads]) => {
+  return [...Map.groupBy(faults, ({ detail }) => detail)].map(([kind, loads]) => {
     const where = brokers(loads.flatMap((load) => load.brokers))
     if (kind === 'share') {
       const text = `The share coordinator on ${where} does not respond: its share groups wait.`

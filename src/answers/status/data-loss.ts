@@ -6,7 +6,6 @@ import type {
   UncheckedReason,
   UncleanElection,
 } from '../../model/records/data-loss.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, ranges, records, truncate, thousands } from '../../model/text/text.ts'
 import type { Wording } from './finding.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
@@ -21,7 +20,7 @@ const rebuildAdvice =
 
 /** Example: `Data loss at 12:00:05 UTC: Kafka no longer has 500 committed records of orders (partition 0, ...).` */
 export function truncationText(events: readonly Truncation[], isOnlyBroker: boolean): Wording {
-  const byTopic = [...groupBy(events, ({ topic }) => topic)]
+  const byTopic = [...Map.groupBy(events, ({ topic }) => topic)]
     .map(([topic, topicEvents]) => ({
       topic: truncate(topic, maxTopicLength),
       topicEvents,
@@ -56,7 +55,7 @@ const uncleanElectionAdvice =
   'If the election was not intended, check unclean.leader.election.enable. Records that are known to be lost are reported separately.'
 
 export function uncleanElectionText(events: readonly UncleanElection[]): Wording {
-  const topics = [...groupBy(events, ({ topic }) => topic)].map(
+  const topics = [...Map.groupBy(events, ({ topic }) => topic)].map(
     ([topic, topicEvents]) => `${truncate(topic, maxTopicLength)} (${partitionsText(topicEvents)})`,
   )
   return {

@@ -8,7 +8,6 @@ import { isStillInEnsemble } from '../../engine/questions/servers/reachability.t
 import type { State } from '../../engine/store.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumMembers, type QuorumMember } from '../../engine/tracking/server-conditions.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 import { capitalize, fullList, list } from '../../model/text/text.ts'
 import { ownHostAloneText } from '../advice/host-steps.ts'
@@ -114,7 +113,7 @@ function clauseOf(
   ofOne: string,
   ofSeveral: string,
 ): readonly string[] {
-  const subjects = [...groupBy(items, ({ kind }) => kind)].map(
+  const subjects = [...Map.groupBy(items, ({ kind }) => kind)].map(
     ([kind, same]) => `${nouns[kind]}${same.length === 1 ? '' : 's'} ${list(same.map(({ id }) => id))}`,
   )
   return items.length === 0 ? [] : [`${fullList(subjects)} ${items.length === 1 ? ofOne : ofSeveral}`]

@@ -2,7 +2,6 @@
  * For leaderless partitions, names the brokers that have all records, and says how many records an unclean election
  * would lose.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers, list, records, capitalize } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { uncleanElections, type ElectionLoss } from '../../engine/questions/data-loss/election-loss.ts'
@@ -19,7 +18,7 @@ export function electionText(state: State): (rows: readonly number[]) => string 
     // followers would then truncate their logs.
     const [has, them, disk, isLost] =
       ids.length === 1 ? ['has', 'it', 'its disk', 'that disk is'] : ['have', 'them', 'their disks', 'those disks are']
-    const costs = [...groupBy(losses, ({ broker }) => broker)].map(
+    const costs = [...Map.groupBy(losses, ({ broker }) => broker)].map(
       ([id, brokerLosses]) => `electing broker ${id} ${costText(brokerLosses, state.at.wall)}`,
     )
     const recovery = `${capitalize(brokers(ids))} ${has} all records: bring ${them} back with ${disk}.`

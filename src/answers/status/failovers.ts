@@ -3,7 +3,6 @@
  * impact on clients.
  */
 import { crashLoopPodText } from '../advice/pod-text.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
 import { failureTitle, memberEvents, type TimelineEvent } from '../incidents/failure-text.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
@@ -141,7 +140,7 @@ export function failoversOf(failovers: readonly Failover[], situation?: State): 
 function titleOf({ members }: Failover): string {
   const clauseOf = (member: FailedServer, servers: readonly FailedServer[]): string =>
     failureTitle(withCommonCause(member), servers, member.losses)
-  const alike = [...groupBy(members, (member) => clauseOf(member, [])).values()]
+  const alike = [...Map.groupBy(members, (member) => clauseOf(member, [])).values()]
   return capitalize(alike.flatMap((same) => (same[0] === undefined ? [] : clauseOf(same[0], same))).join('; '))
 }
 

@@ -1,7 +1,6 @@
 /** Lists the consumer groups that have an alert. They are shown first, but do not change the level of the cluster. */
 import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import { alertKeyOf, isFiring } from '../../engine/tracking/alert-lifecycle/alerts.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { runbookPathOf } from '../../model/text/runbook-link.ts'
 import { truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
@@ -27,7 +26,7 @@ export function alertsByGroup({ alerts, known }: Decisions): ReadonlyMap<string,
   const rank = (each: GroupAlert): number =>
     4 * Number(each.isResolving) + 2 * Number(each.state === 'pending') + Number(each.severity !== 'critical')
   open.sort((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
-  return groupBy(open, ({ id }) => id)
+  return Map.groupBy(open, ({ id }) => id)
 }
 
 export function groupAlertsOf(state: State, decisions: Decisions): GroupAlertsStatus | undefined {

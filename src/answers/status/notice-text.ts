@@ -2,7 +2,6 @@
 import { unreadLogsTexts } from './unread-logs.ts'
 import { reportedProblems } from '../advice/setup-text.ts'
 import { certificateProblemText, renewalSentences } from '../advice/certificate-text.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import { capitalize } from '../../model/text/text.ts'
 import { unusableAdvice, unusableReason, unusableTitle } from '../risks/internal-topic-text.ts'
@@ -185,8 +184,8 @@ export function findingsOfFaults(
   faults: readonly ShownFault<NoticeKind>[],
   option = asFlag,
 ): readonly TypedFinding[] {
-  return [...groupBy(faults, ({ kind }) => kind)].flatMap(([kind, ofKind]) =>
-    [...groupBy(ofKind, ({ severity }) => severity)].flatMap(([severity, group]) =>
+  return [...Map.groupBy(faults, ({ kind }) => kind)].flatMap(([kind, ofKind]) =>
+    [...Map.groupBy(ofKind, ({ severity }) => severity)].flatMap(([severity, group]) =>
       wordingsOf(kind, group, state, option).map(({ advice = '', ...texts }) => {
         return { kind, severity, ...texts, advice, runbook: runbookOf(kind) }
       }),

@@ -2,7 +2,6 @@
 import { emptyBrokers, reassignmentProgress } from '../../engine/questions/partitions/reassignment-progress.ts'
 import { brokerVersions, unfinalizedUpgrade, type Unfinalized } from '../../engine/questions/servers/versions.ts'
 import type { State } from '../../engine/store.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { naturalOrder } from '../../model/text/natural-order.ts'
 import { brokers, bytesText, capitalize, count, durationText } from '../../model/text/text.ts'
 import type { Wording } from './finding.ts'
@@ -14,7 +13,7 @@ export interface VersionStatus {
 
 /** The oldest version first. undefined if no broker's version is known. */
 export function versionsOf(state: State): readonly VersionStatus[] | undefined {
-  const versions = [...groupBy([...brokerVersions(state)], ([, version]) => version)]
+  const versions = [...Map.groupBy([...brokerVersions(state)], ([, version]) => version)]
     .map(([version, same]) => ({ version, brokers: same.map(([id]) => id) }))
     .sort((a, b) => naturalOrder(a.version, b.version))
   return versions.length === 0 ? undefined : versions

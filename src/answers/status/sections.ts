@@ -2,7 +2,6 @@
  * The sections below the verdict (the headline of the status), in a neutral form that both the status page and the
  * terminal render.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { timeOfDay, count, capitalize, durationText } from '../../model/text/text.ts'
 import { failoverLine } from './failover-line.ts'
 import type { FailoverStatus } from './failovers.ts'
@@ -157,7 +156,7 @@ type Broken = Pick<Status['broken'][number], 'state' | 'electionLoss'>
  * election would lose differs by topic.
  */
 export function inSameState<Each extends Broken>(broken: readonly Each[]): readonly (readonly Each[])[] {
-  return [...groupBy(broken, (each) => (each.electionLoss === undefined ? each.state : each)).values()]
+  return [...Map.groupBy(broken, (each) => (each.electionLoss === undefined ? each.state : each)).values()]
 }
 
 function withAdviceOnce(groups: GroupProblemStatus['worst']): GroupProblemStatus['worst'] {

@@ -3,7 +3,6 @@
  * contains.
  */
 import type { OptionName } from '../../model/text/option-names.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { runbookPathOf } from '../../model/text/runbook-link.ts'
 import { wordCount } from '../../model/text/text.ts'
 import { obstaclesOf } from '../advice/cautions.ts'
@@ -120,7 +119,7 @@ function firstActions(state: State, worded: readonly Worded[]): readonly string[
  */
 function withEachThingOnce(worded: readonly Worded[]): Brief['steps'] {
   const steps = worded.map(({ step }) => step)
-  const merged = groupBy(worded, ({ step }) => firstWithHostsOf(step, steps))
+  const merged = Map.groupBy(worded, ({ step }) => firstWithHostsOf(step, steps))
   const said: Sentence[] = []
   return worded.flatMap(({ step, instruction, explanations }) => {
     const same = merged.get(step)

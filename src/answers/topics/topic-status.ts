@@ -22,7 +22,6 @@ import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
 import type { FaultSubject } from '../../engine/tracking/faults/fault.ts'
 import { judgeTopic } from '../../engine/tracking/topic-verdicts.ts'
 import type { Topic } from '../../model/facts/topology.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { listOf } from '../../model/helpers/int-lists.ts'
 import { pageOf } from '../../model/helpers/paging.ts'
 import { fullList, nameText, truncate } from '../../model/text/text.ts'
@@ -112,7 +111,7 @@ function notChecked(state: State, minIsr: number | undefined): readonly string[]
 /** The topic's rows, the worst state first. */
 function affectedFirst(state: State, { first, count }: Topic): readonly number[] {
   const rows = Array.from({ length: count }, (_, index) => first + index)
-  const byState = groupBy(rows, (row) => partitionStateAt(state, row))
+  const byState = Map.groupBy(rows, (row) => partitionStateAt(state, row))
   return partitionStates.flatMap((each) => byState.get(each) ?? [])
 }
 

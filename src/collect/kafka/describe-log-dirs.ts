@@ -6,7 +6,6 @@
  *                     [error_code log_dir [name [partitions]] (v4+) total_bytes (v4+) usable_bytes (v5+) is_cordoned]
  *       partitions    partition_index partition_size offset_lag is_future_key
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Result } from '../../model/helpers/result.ts'
 import type { Reader } from '../net/reader.ts'
 import type { Writer } from '../net/writer.ts'
@@ -69,7 +68,7 @@ export function partitionSizesCall(
 
 function callFor(versions: ApiVersions, partitions: readonly PartitionName[] | null): Call<LogDirs> | undefined {
   const write = (body: Writer, _version: number, flexible: boolean): void => {
-    const topics = groupBy(partitions ?? [], ({ topic }) => topic)
+    const topics = Map.groupBy(partitions ?? [], ({ topic }) => topic)
     body.count(partitions === null ? null : topics.size, flexible)
     for (const [topic, ofTopic] of topics) {
       body.string(topic, flexible).count(ofTopic.length, flexible)

@@ -11,7 +11,6 @@
  *     Batch header      baseOffset batchLength partitionLeaderEpoch magic crc attributes lastOffsetDelta
  *                       baseTimestamp maxTimestamp producerId producerEpoch baseSequence recordsCount
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Result } from '../../model/helpers/result.ts'
 import { Reader } from '../net/reader.ts'
 import type { Writer } from '../net/writer.ts'
@@ -126,7 +125,7 @@ export function fetchBatchHeadersCall(
       .int32(maxBytes)
       .int8(isolation === 'committed' ? 1 : 0)
     if (version === 10) body.int32(0).int32(-1) // session_id and session_epoch: no fetch session
-    const topics = groupBy(requests, ({ topic }) => topic)
+    const topics = Map.groupBy(requests, ({ topic }) => topic)
     body.count(topics.size, false)
     for (const [topic, partitions] of topics) {
       body.string(topic, false).count(partitions.length, false)
@@ -174,7 +173,7 @@ function readPartition(reader: Reader, version: number, topic: string, depth: De
     producerId: reader.int64(),
     firstOffset: reader.int64(),
   }))
-  const abortedByProducer = groupBy(abortedTransactions, ({ producerId }) => producerId)
+  const abortedByProducer = Map.groupBy(abortedTransactions, ({ producerId }) => producerId)
   const records = reader.bytes()
   const { next, batch } = firstConsumableBatch(records, abortedByProducer)
   const fetched = { topic, partition, errorCode, lastStableOffset, next, batch }

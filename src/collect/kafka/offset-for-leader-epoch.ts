@@ -5,7 +5,6 @@
  *     Request v2-v4   (v3+) replica_id [topic [partition current_leader_epoch leader_epoch]]
  *     Response v2-v4  throttle_time_ms [topic [error_code partition leader_epoch end_offset]]
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Result } from '../../model/helpers/result.ts'
 import type { Writer } from '../net/writer.ts'
 import { newestCall, readResponse, type ApiVersions, type Call } from './api.ts'
@@ -44,7 +43,7 @@ export function offsetForLeaderEpochCall(
   versions: ApiVersions,
   requests: readonly EpochRequest[],
 ): Call<readonly EpochEndOffset[]> | undefined {
-  const byTopic = groupBy(requests, ({ topic }) => topic)
+  const byTopic = Map.groupBy(requests, ({ topic }) => topic)
   const write = (body: Writer, version: number, flexible: boolean): void => {
     if (version >= 3) body.int32(consumerReplicaId)
     body.count(byTopic.size, flexible)

@@ -6,6 +6,7 @@
  *             maxTimestamp producerId producerEpoch baseSequence [records]
  *     Record  length attributes timestampDelta offsetDelta key value [headers]
  */
+import { crc32 } from 'node:zlib'
 import { Writer } from '../net/writer.ts'
 
 export interface NewRecord {
@@ -71,21 +72,11 @@ export function beginsWithIntactBatch(records: Buffer): boolean {
   return format === magic && records.readUInt32BE(positions.crc) === crc32c(records.subarray(positions.checked, end))
 }
 
-/** The CRC polynomials, with their bits reversed. */
-const polynomials = { ieee: 0xedb88320, castagnoli: 0x82f63b78 }
+/** The polynomial of CRC-32C, with its bits reversed. */
+const polynomial = 0x82f63b78
 
-/** CRC-32C (RFC 3720), which Node's zlib does not have. */
+/** CRC-32C (RFC 3720), which Node's zlib does not have. A batch is about 100 bytes, so no lookup table is needed. */
 export function crc32c(bytes: Buffer): number {
-  return crcOf(bytes, polynomials.castagnoli)
-}
-
-/** CRC-32. Importing zlib's `crc32` instead would keep the program from starting on Node 21 to 22.1. */
-function crc32(bytes: Buffer): number {
-  return crcOf(bytes, polynomials.ieee)
-}
-
-/** A batch is about 100 bytes, so no lookup table is needed. */
-function crcOf(bytes: Buffer, polynomial: number): number {
   let crc = ~0
   for (const byte of bytes) {
     crc ^= byte

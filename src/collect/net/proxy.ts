@@ -51,33 +51,29 @@ function variable(upperCase: string, env: Environment): { readonly name: string;
   return name === undefined ? undefined : { name, value: env[name] ?? '' }
 }
 
-/** `disabled` means that this Node version supports proxies, but NODE_USE_ENV_PROXY is not set. */
-export type ProxySupport = 'enabled' | 'disabled' | 'unsupported'
-
-function supportOfNode(): ProxySupport {
+/** Whether NODE_USE_ENV_PROXY or its flag is set. */
+function usesEnvProxy(): boolean {
   const { options } = http.globalAgent as { readonly options?: { readonly proxyEnv?: unknown } }
-  if (options?.proxyEnv !== undefined) return 'enabled'
-  return process.allowedNodeEnvironmentFlags.has('--use-env-proxy') ? 'disabled' : 'unsupported'
+  return options?.proxyEnv !== undefined
 }
 
 /**
  * Warns about proxy variables that are set for one of `urls` but have no effect, with one warning per variable. The
  * warning omits the proxy URL and the destination's path, because both may contain a secret.
  */
-export function proxyWarnings(urls: readonly URL[], env: Environment, support = supportOfNode()): readonly string[] {
+export function proxyWarnings(urls: readonly URL[], env: Environment, isEnabled = usesEnvProxy()): readonly string[] {
   const destinations = urls.filter((url) => !bypassesProxy(url, env))
   return ['http', 'https'].flatMap((scheme) => {
     const proxy = variable(`${scheme.toUpperCase()}_PROXY`, env)
     const hosts = new Set(destinations.filter(({ protocol }) => protocol === `${scheme}:`).map(({ host }) => host))
-    const remedy = proxy && remedyFor(proxy.value, support)
+    const remedy = proxy && remedyFor(proxy.value, isEnabled)
     if (proxy === undefined || remedy === undefined || hosts.size === 0) return []
     return [`${proxy.name} is ignored, and requests to ${[...hosts].join(', ')} are sent directly: ${remedy}`]
   })
 }
 
 /** Returns undefined if the proxy is in use. */
-function remedyFor(proxyUrl: string, support: ProxySupport): string | undefined {
-  if (support === 'unsupported') return 'a proxy needs Node 22.21, 24.5 or newer, and NODE_USE_ENV_PROXY=1'
-  if (support === 'disabled') return 'set NODE_USE_ENV_PROXY=1 to use the proxy, or add the hosts to NO_PROXY'
+function remedyFor(proxyUrl: string, isEnabled: boolean): string | undefined {
+  if (!isEnabled) return 'set NODE_USE_ENV_PROXY=1 to use the proxy, or add the hosts to NO_PROXY'
   return /^https?:\/\//.test(proxyUrl) ? undefined : "the proxy's URL has to begin with http:// or https://"
 }

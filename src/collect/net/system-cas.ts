@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import tls from 'node:tls'
+import { getCACertificates } from 'node:tls'
 import { pemBlocks } from '../../model/helpers/pem.ts'
 import { startedAs } from '../../model/helpers/program.ts'
 
@@ -35,19 +35,9 @@ export function withSystemCas(env: NodeJS.ProcessEnv, { isKafkaExporter } = star
     file === '' ? (systemFiles.find((path) => existsSync(path)) ?? '') : file,
     ...(directories === '' ? systemDirectories : directories.split(delimiter)).flatMap(filesIn),
   ])
-  const ofNode = new Set(nodeCas(env))
+  const ofNode = new Set(getCACertificates().flatMap(certificatesOf))
   const all = new Set([...ofNode, ...ofSystem])
   return all.size > ofNode.size ? [...all].join('') : undefined
-}
-
-/**
- * Node's default CAs. The file in NODE_EXTRA_CA_CERTS is read here too, because before Node 22.15 no function lists its
- * CAs.
- */
-function nodeCas(env: NodeJS.ProcessEnv): readonly string[] {
-  const { getCACertificates } = tls as { readonly getCACertificates?: () => readonly string[] }
-  const listed = getCACertificates?.() ?? tls.rootCertificates
-  return [...listed.flatMap(certificatesOf), ...readCertificates([env['NODE_EXTRA_CA_CERTS'] ?? ''])]
 }
 
 function filesIn(directory: string): readonly string[] {

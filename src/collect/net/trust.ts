@@ -147,7 +147,7 @@ function sharedContext({ ca, cert, ciphers, minVersion }: https.RequestOptions, 
 }
 
 /**
- * The options that verify the server under this name. SNI cannot carry an IP address (RFC 6066), and Node 26 throws for
+ * The options that verify the server under this name. SNI cannot carry an IP address (RFC 6066), and Node throws for
  * one. Like Go, this accepts an address in brackets.
  */
 export function serverNameOptions(name: string): Pick<tls.ConnectionOptions, 'servername' | 'checkServerIdentity'> {

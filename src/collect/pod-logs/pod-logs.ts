@@ -6,7 +6,6 @@ import { podsOrigin } from '../../model/facts/logs.ts'
 import { namespaceIn } from '../../model/facts/pod-hosts.ts'
 import { obstacleGraceMs } from '../../model/facts/pod-state.ts'
 import { podText } from '../../model/facts/pods.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import { inClusterClient, type ApiResult, type KubernetesClient } from '../kubernetes/client.ts'
 import { PodTable } from '../kubernetes/pod-table.ts'
@@ -129,7 +128,7 @@ export class PodLogs {
   }
 
   #updateFollowers(client: KubernetesClient): void {
-    const byPod = groupBy([...this.#homes], ([, home]) => podText(home))
+    const byPod = Map.groupBy([...this.#homes], ([, home]) => podText(home))
     for (const [name, { home, follower, logs }] of this.#followed) {
       if (byPod.get(name)?.[0]?.[1].container === home.container) continue
       follower.stop()

@@ -9,7 +9,6 @@ import { offsetForLeaderEpochCall, type EpochEndOffset, type EpochRequest } from
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import type { UncheckedReason } from '../../model/records/data-loss.ts'
 import type { EpochEnd, EpochEnds, EpochQuery } from '../../model/facts/epochs.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { failed } from '../../model/helpers/result.ts'
 import { findRow, topicsByName, type Layout } from '../../model/facts/topology.ts'
@@ -67,7 +66,7 @@ export class EpochsSource extends BrokerSource<TimedBrokerSetup> implements Sour
   async observe({ view }: Poll): Promise<EpochEnds | undefined> {
     if (view.topology === undefined) return undefined
     const { layout, queries } = view.epochQueries ?? { layout: view.topology.value.partitions.layout, queries: [] }
-    const byLeader = groupBy(queries, ({ leader }) => leader)
+    const byLeader = Map.groupBy(queries, ({ leader }) => leader)
     const leaders = answeringBrokers(view).filter(({ id }) => byLeader.has(id))
     this.pool.retainOnly(leaders.map(({ address }) => address))
     for (const id of this.#failingSince.keys()) {

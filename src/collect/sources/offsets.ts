@@ -20,7 +20,6 @@ import {
 } from '../kafka/list-offsets.ts'
 import type { Pool } from '../kafka/pool.ts'
 import { addressText, type Address } from '../../model/helpers/address.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { sameInts } from '../../model/helpers/int-lists.ts'
 import { noLeader, withNamedLeaders, type Layout, type Offsets, type Partitions } from '../../model/facts/topology.ts'
 import { failed, type Result } from '../../model/helpers/result.ts'
@@ -139,7 +138,7 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
 
   /** Resolves at once, with the reads that have finished since the last poll. */
   async #readInBackground(targets: readonly Target[], readsLogEnds: boolean): Promise<readonly LeaderRead[]> {
-    const reads = [...groupBy(targets, ({ request }) => request.leader)].map(
+    const reads = [...Map.groupBy(targets, ({ request }) => request.leader)].map(
       ([leader, own]) => [leader, () => Promise.all(own.map((target) => this.#read(target, readsLogEnds)))] as const,
     )
     return (await this.#slowReads.next(new Map(reads))).flat()
@@ -300,7 +299,7 @@ export function offsetsRequests(
   { layout, leader }: Pick<Partitions, 'layout' | 'leader'>,
 ): OffsetsRequests {
   if (last?.layout === layout && sameInts(last.leader, leader)) return last
-  const led = [...groupBy(leader.keys(), (row) => leader[row] ?? noLeader)].filter(([id]) => id >= 0)
+  const led = [...Map.groupBy(leader.keys(), (row) => leader[row] ?? noLeader)].filter(([id]) => id >= 0)
   const requests = led.slice(0, maxLeaders).flatMap(([id, rows]) =>
     Array.from({ length: Math.ceil(rows.length / rowsPerRequest) }, (_, i) => {
       return offsetsRequest(id, layout, Int32Array.from(rows.slice(i * rowsPerRequest, (i + 1) * rowsPerRequest)))

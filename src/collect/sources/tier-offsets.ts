@@ -4,7 +4,6 @@
  */
 import { rowsOf, listOffsetsCall, type ListedOffsets, type Position } from '../kafka/list-offsets.ts'
 import type { Pool } from '../kafka/pool.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Layout, Partitions } from '../../model/facts/topology.ts'
 import type { AnsweringBroker } from './answering-brokers.ts'
 
@@ -23,7 +22,7 @@ export async function tierOffsets(
   position: Position,
   deadlineMs: number,
 ): Promise<ReadonlyMap<number, number>> {
-  const byLeader = groupBy(new Set(rows), (row) => leader[row])
+  const byLeader = Map.groupBy(new Set(rows), (row) => leader[row])
   const found = new Map<number, number>()
   await Promise.all(
     brokers.map(async ({ id, address }) => {

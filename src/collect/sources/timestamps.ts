@@ -4,7 +4,6 @@
  */
 import type { RecordEnd, Timestamps } from '../../model/facts/timestamps.ts'
 import type { Layout, Offsets, Topic } from '../../model/facts/topology.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { View } from '../../model/view.ts'
 import { listOffsetsCall, newestTimestamp, oldestTimestamp } from '../kafka/list-offsets.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
@@ -96,7 +95,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
       }
     }
     const longestWaitingFirst = due.toSorted((a, b) => a.reading.askedAt - b.reading.askedAt || 0)
-    const byLeader = groupBy(longestWaitingFirst, ({ row }) => offsets.answeredBy[row])
+    const byLeader = Map.groupBy(longestWaitingFirst, ({ row }) => offsets.answeredBy[row])
     await Promise.all(
       answeringBrokers(view).map((broker) => {
         const places = this.#budgets.placesAt(broker.id, now)

@@ -6,7 +6,6 @@
 import { errorCodes, type ApiVersions, type Call } from '../kafka/api.ts'
 import { lastStable } from '../kafka/list-offsets.ts'
 import { listTransactionsCall } from '../kafka/list-transactions.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { findRow, mapRows, topicsByName, type Layout, type Offsets, type Topic } from '../../model/facts/topology.ts'
 import { transactionTopic, type BlockedPartition, type Transactions } from '../../model/facts/transactions.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
@@ -152,7 +151,7 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
       .sort((a, b) => (a.describedAt ?? -1) - (b.describedAt ?? -1))
     const replaced = new Set<BlockedByTransaction>()
     await Promise.all(
-      [...groupBy(due, ({ leader }) => leader)].map(async ([leader, led]) => {
+      [...Map.groupBy(due, ({ leader }) => leader)].map(async ([leader, led]) => {
         const broker = brokers.find(({ id }) => id === leader)
         if (broker === undefined) return
         const { responses } = await describeProducers(this.pool, broker.address, led, this.pace.deadlineMs / 4)

@@ -1,5 +1,4 @@
 /** Lays out the result of `check` as text and as Markdown. */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, fullList, list, withoutControlCharacters } from '../../model/text/text.ts'
 import { codeBlock, markdownText } from '../../outputs/report/markdown-text.ts'
 import { serviceLines, verdictLine } from '../../answers/status/text.ts'
@@ -57,7 +56,7 @@ const nameOf = ({ cluster }: CheckResult): string => withoutControlCharacters(cl
 function fleetSection({ clusters }: FleetCheckResult): CheckSection {
   const lines: string[] = []
   let omitted = 0
-  for (const [verdict, group] of groupBy(clusters, ({ level, summary }) =>
+  for (const [verdict, group] of Map.groupBy(clusters, ({ level, summary }) =>
     verdictLine({ level, summary, advice: '' }),
   )) {
     if (group[0]?.level === 'critical') lines.push(`${fullList(group.map(nameOf))}: ${verdict}`)

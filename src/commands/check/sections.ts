@@ -2,7 +2,6 @@
  * What `check` prints below its verdict (the headline): everything, or the part that fits a screen. render.ts lays it
  * out.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
 import type { CheckedRisk, CheckResult } from './check-json.ts'
 import { refusedText } from './fact-text.ts'
@@ -132,7 +131,7 @@ function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxI
   }
   const notUp = nodes.flatMap(({ servers }) => servers.filter(({ state }) => state !== 'up'))
   const unread = notUp.filter(({ kind, state }) => kind === 'controller' && state === 'unknown')
-  const unreadLines = [...groupBy(unread, ({ text }) => text)].map(
+  const unreadLines = [...Map.groupBy(unread, ({ text }) => text)].map(
     ([text, same]) => `${fullList(same.map(({ address, name }) => address ?? name))}: ${text}`,
   )
   const troubled = notUp

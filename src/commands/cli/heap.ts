@@ -1,10 +1,9 @@
 /**
- * Sizes V8's heap for the running exporter. By default the young generation grows to 32 MiB, or more on Node 24, and the
+ * Sizes V8's heap for the running exporter. By default the young generation grows to over 32 MiB, and the
  * old one to four times its live size, although a cluster of a few thousand partitions keeps only about 30 MiB alive.
  *
  * V8 reads its size limits before any script runs, but its growth rates at each collection. So setting the rates works
- * however the process is started. Before Node 24, starting a worker thread, such as the one that verifies passwords,
- * resets the young generation's rate.
+ * however the process is started.
  */
 import { setFlagsFromString } from 'node:v8'
 
@@ -39,9 +38,8 @@ export interface Runtime {
   readonly rssBytes: () => number
 }
 
-const nodeMajor = Number.parseInt(process.versions.node)
 const thisProcess: Runtime = {
-  hasMaglev: nodeMajor >= 24 && Reflect.get(process.config.variables, 'v8_enable_maglev') === 1,
+  hasMaglev: Reflect.get(process.config.variables, 'v8_enable_maglev') === 1,
   nodeFlags: [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' '),
   setFlag: setFlagsFromString,
   rssBytes: () => process.memoryUsage.rss(),

@@ -2,7 +2,6 @@
  * The default command, after start.ts: runs the exporter until it receives a stop signal, or only prints the
  * configuration (`--config.check`).
  */
-import { setFlagsFromString } from 'node:v8'
 import { createApp, labelWarnings, type App } from '../../app.ts'
 import { buildInfo } from './build-info.ts'
 import type { Config } from '../../config/config.ts'
@@ -41,10 +40,6 @@ export function printCheck(loaded: Valid, env: NodeJS.ProcessEnv): void {
 export async function serve({ files, loaded, env, webPort, stopRequested, onHangup }: Prepared): Promise<never> {
   const { config } = loaded
   const warningsOf = (valid: Valid): readonly string[] => configWarnings(valid, env)
-  // Make Node 20 wait longer before it JIT-compiles a function, as newer versions do by default. Compiling code that
-  // runs only twice a second costs more CPU than it saves.
-  if (process.version.startsWith('v20.') && !process.execArgv.some((flag) => /interrupt[-_]budget=/.test(flag)))
-    setFlagsFromString('--interrupt-budget=500000')
   growHeapAsNeeded(loaded.clusters !== undefined)
   const logger = createLogger(config.log)
   for (const warning of warningsOf(loaded)) logger.warn({}, warning)

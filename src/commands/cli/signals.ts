@@ -2,8 +2,6 @@
  * Signal handling. This file imports no other exporter code, so that main.ts can handle SIGHUP before it loads the
  * rest.
  */
-import { closeSync } from 'node:fs'
-import { isatty } from 'node:tty'
 
 /**
  * Registers the function that handles each SIGHUP. If a SIGHUP has already arrived, the function is called immediately.
@@ -33,12 +31,6 @@ export function surviveHangups(): OnHangup {
  */
 function surviveClosedTerminal(): void {
   process.stderr.on('error', () => undefined)
-  const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor))
-  // If the terminal is gone, close its file descriptors before exiting. Otherwise Node 20 tries to restore the
-  // terminal's settings, and crashes.
-  process.on('exit', () => {
-    for (const descriptor of terminals) if (!isatty(descriptor)) closeSync(descriptor)
-  })
 }
 
 /**

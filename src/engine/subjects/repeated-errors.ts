@@ -5,7 +5,6 @@
  */
 import { isLostConnection, quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../model/facts/log-event.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { quoteOf } from './brokers/exit-quotes.ts'
 
 export interface ErrorCandidate extends LoggedError {
@@ -140,7 +139,10 @@ function isHostWarning({ level, class: kind, fields }: LogEvent): boolean {
  * which a sidecar of any release serves.
  */
 export function hostWarningsIn(events: readonly LogEvent[]): readonly ErrorCandidate[] {
-  const kinds = groupBy(events.filter(isHostWarning), ({ file, fields, event }) => `${file} ${fields.self} ${event}`)
+  const kinds = Map.groupBy(
+    events.filter(isHostWarning),
+    ({ file, fields, event }) => `${file} ${fields.self} ${event}`,
+  )
   return [...kinds.values()].flatMap((all) => {
     // Use only the last unbroken run of warnings, so that a single slow fsync from yesterday does not make today's
     // warnings look old.

@@ -19,7 +19,6 @@ import {
 import { lifecycleKey, type ServerLifecycle } from '../subjects/server-lifecycle/lifecycle.ts'
 import { faultsOf, shownFaults, type Fault } from './faults/faults.ts'
 import type { FaultKind } from './faults/kinds.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { lifecycleOf } from '../questions/servers/exits.ts'
 import { isNamedBy } from '../questions/servers/processes.ts'
 
@@ -42,7 +41,7 @@ export function nextRepeatedErrors(state: Watched): ReadonlyMap<string, Repeated
   const starts = faultStarts(state)
   const next = withoutOldQuotes(state)
   const writers = starts.size === 0 ? [] : logWritersOf(history.logs)
-  const byServer = groupBy(writers, (writer) => serverKeyOf(state, writer))
+  const byServer = Map.groupBy(writers, (writer) => serverKeyOf(state, writer))
   const stuck = stuckFollowers(state)
   for (const [lifecycle, start] of starts) {
     const key = lifecycleKey(lifecycle)

@@ -3,7 +3,6 @@
  * of the cluster's faults concern it. The topic's page, the list of topics, the search and `status --topic` all ask here.
  */
 import type { Topic } from '../../model/facts/topology.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { PremiseName } from '../questions/what-if/objections.ts'
 import { marginCaveats } from '../questions/what-if/tolerance.ts'
@@ -82,7 +81,7 @@ const isHanging = (fault: ShownFault): fault is ShownFault<'transaction_hanging'
 /** The fault once for each topic that it is about, with that topic in its subject. */
 function perTopic(fault: ShownFault): readonly ShownFault[] {
   if (!isHanging(fault)) return [{ ...fault, subject: fault.forecast?.subject ?? fault.subject }]
-  const byTopic = groupBy(fault.detail, ({ topic }) => topic)
+  const byTopic = Map.groupBy(fault.detail, ({ topic }) => topic)
   const parts = [...byTopic].map(([topic, detail]) => ({ ...fault, subject: { topic }, detail }))
   // The type of a fault of any kind has no detail.
   return parts as readonly Omit<ShownFault, 'detail'>[] as readonly ShownFault[]
@@ -109,7 +108,7 @@ const troublesOf = memoize((situation: Watched) => {
   const brokers = new Set([...ofBrokers.flatMap((fault) => fault.brokers), ...impaired])
   return {
     brokers: [...brokers].sort((a, b) => a - b),
-    byTopic: groupBy(faults.flatMap(perTopic).filter(isOfTopic), ({ subject }) => subject['topic']),
+    byTopic: Map.groupBy(faults.flatMap(perTopic).filter(isOfTopic), ({ subject }) => subject['topic']),
     stalledGroups,
     hasClusterFault: faults.some(isOfCluster),
     areTransactionsStalled: shownFaults(situation, ['transactions_stalled']).length > 0,

@@ -185,7 +185,6 @@ function applyOnce(
       heldOffsets,
       heldGroups,
       changedAt: updateChangeTimes(update, brokerUpdate, quorums),
-      // Keep the spread last. On Node 20, fields that follow a spread make this object take 70 times the memory.
       ...quorumUpdate.coordination,
     },
   }

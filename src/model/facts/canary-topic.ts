@@ -1,5 +1,4 @@
 /** The canary's topic: what distinguishes it from the topics of clients, and which replicas and configs it should have. */
-import { groupBy } from '../helpers/group-by.ts'
 import { minReplicationFactor } from './configs.ts'
 import { countIds } from '../helpers/int-lists.ts'
 import { memoize } from '../helpers/memoize.ts'
@@ -101,14 +100,16 @@ export function assignReplicas(
   return leaders.map((leader) => {
     const at = ring.findIndex(({ id }) => id === leader)
     const candidates = [...ring.slice(at), ...ring.slice(0, at)]
-    const firstOfEachRack = [...groupBy(candidates, ({ rack }) => rack).values()].flatMap((rack) => rack.slice(0, 1))
+    const firstOfEachRack = [...Map.groupBy(candidates, ({ rack }) => rack).values()].flatMap((rack) =>
+      rack.slice(0, 1),
+    )
     return [...new Set([...firstOfEachRack, ...candidates])].slice(0, replicationFactor).map(({ id }) => id)
   })
 }
 
 /** The first broker of each rack, then the second broker of each rack, and so on. */
 function alternatingRacks(brokers: readonly Placed[]): readonly Placed[] {
-  const racks = [...groupBy(brokers, ({ rack }) => rack).values()]
+  const racks = [...Map.groupBy(brokers, ({ rack }) => rack).values()]
   return racks
     .flatMap((rack) => rack.map((broker, position) => ({ broker, position })))
     .sort((a, b) => a.position - b.position)

@@ -3,7 +3,6 @@
  * reads the whole partition before it serves the groups or transactions stored in it.
  */
 import { offsetsTopic } from './groups.ts'
-import { groupBy } from '../helpers/group-by.ts'
 import { topicsByName, type Partitions } from './topology.ts'
 import { transactionTopic } from './transactions.ts'
 
@@ -45,7 +44,7 @@ export function coordinatorRoles({ layout, leader, leaderEpoch }: Partitions): r
   return topicOfKind.flatMap(([kind, name]) => {
     const { first = 0, count = 0 } = topicsByName(layout).get(name) ?? {}
     const rows = Array.from({ length: count }, (_, i) => first + i).filter((row) => (leader[row] ?? -1) >= 0)
-    return [...groupBy(rows, (row) => leader[row] ?? -1)].map(([broker, led]) => ({
+    return [...Map.groupBy(rows, (row) => leader[row] ?? -1)].map(([broker, led]) => ({
       kind,
       broker,
       epochs: new Map(led.map((row) => [layout.partition[row] ?? -1, leaderEpoch[row] ?? -1])),

@@ -3,7 +3,6 @@
  * and the address at which each broker responds.
  */
 import { addressText, type Address } from '../helpers/address.ts'
-import { groupBy } from '../helpers/group-by.ts'
 import { memoize } from '../helpers/memoize.ts'
 import { isRejection, type Failure } from '../helpers/result.ts'
 import type { BrokerMigration } from './migration.ts'
@@ -171,7 +170,7 @@ export const advertisersOf = memoize((knownBrokers: KnownBrokers): ReadonlyMap<s
   const advertised = [...knownBrokers].flatMap(([id, { address }]) =>
     address ? [{ id, text: addressText(address) }] : [],
   )
-  const byAddress = groupBy(advertised, ({ text }) => text)
+  const byAddress = Map.groupBy(advertised, ({ text }) => text)
   return new Map([...byAddress].map(([text, brokers]) => [text, brokers.map(({ id }) => id)]))
 })
 

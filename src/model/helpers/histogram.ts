@@ -1,5 +1,3 @@
-import { groupBy } from './group-by.ts'
-
 /** A cumulative histogram, as in Prometheus. */
 export interface Histogram {
   /** Upper bound -> count, in ascending order. The last bound is Infinity, which counts every value. */
@@ -14,7 +12,7 @@ export function emptyHistogram(bounds: readonly number[]): Histogram {
 export function observe({ buckets, sum }: Histogram, values: readonly number[]): Histogram {
   // Group equal values first, for speed. After a total outage there is one value per partition, and most of the values
   // are equal.
-  const distinct = [...groupBy(values, (value) => value)]
+  const distinct = [...Map.groupBy(values, (value) => value)]
   const atMost = (bound: number): number =>
     distinct.reduce((count, [value, { length }]) => count + (value <= bound ? length : 0), 0)
   return {

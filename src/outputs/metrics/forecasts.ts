@@ -1,5 +1,4 @@
 /** Families for what is coming: the time until a resource runs out. */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { State } from '../../engine/store.ts'
 import { truncate } from '../../model/text/text.ts'
@@ -23,7 +22,7 @@ const labelled = memoize((state: State) => {
         labels: { resource: forecast.resource, subject: truncate(words.join(' '), maxValueLength) },
       }
     })
-  return [...groupBy(all, ({ labels }) => labelText(labels)).values()].flatMap((same) => same.slice(0, 1))
+  return [...Map.groupBy(all, ({ labels }) => labelText(labels)).values()].flatMap((same) => same.slice(0, 1))
 })
 
 export const forecastFamilies: readonly Family[] = [

@@ -2,7 +2,6 @@
  * Cluster-wide partition counts and changes, and the worst partitions by name. kafka_exporter's per-partition families
  * are in topology.ts.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { State } from '../../engine/store.ts'
 import { electionLosses } from '../../engine/questions/data-loss/election-loss.ts'
@@ -203,7 +202,7 @@ export function worstRows(
   rows: readonly number[],
   count: number,
 ): readonly number[] {
-  const byState = groupBy(rows, (row) => state[row] ?? 0)
+  const byState = Map.groupBy(rows, (row) => state[row] ?? 0)
   const worst: number[] = []
   for (const [, same] of [...byState].sort(([a], [b]) => b - a)) {
     const first = smallest(same, since, count - worst.length)

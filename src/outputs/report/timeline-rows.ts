@@ -2,7 +2,6 @@
  * Reduces timeline rows to the rows of the chart: clipped to the window, at a fixed resolution, with healthy servers
  * collapsed. The size of the result does not depend on the number of servers or segments.
  */
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { TimelineRow, Segment } from '../../model/records/incident.ts'
 
 export type SegmentState = Segment['state']
@@ -61,7 +60,7 @@ export function rowsOf(rows: readonly TimelineRow[], window: TimeWindow): ChartR
   const others = rows.filter(({ kind }) => kind !== 'server').map((row) => rowOf(row, window))
   const affected = servers.filter((row) => row.isAffected)
   const unaffected = servers.filter((row) => !row.isAffected)
-  const alike = groupBy(unaffected, (row) => `${roleOf(row.name)} ${Buffer.from(row.columns).toString('latin1')}`)
+  const alike = Map.groupBy(unaffected, (row) => `${roleOf(row.name)} ${Buffer.from(row.columns).toString('latin1')}`)
   return [...limited([...affected.map((row) => [row]), ...alike.values()]), ...others]
 }
 

@@ -1,6 +1,5 @@
 /** The state file's section for the history of free space, so that a restart does not end the forecast of a full disk. */
 import * as z from 'zod'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import type { Store } from '../../engine/store.ts'
 import type { RestoredSpace } from '../../engine/subjects/brokers/disks.ts'
@@ -29,7 +28,7 @@ const saved = z
   .max(maxVolumes)
 
 function thinned(all: readonly SpaceSample[], ms: number): readonly SpaceSample[] {
-  const periods = groupBy(all, ({ at }) => Math.floor(at / ms))
+  const periods = Map.groupBy(all, ({ at }) => Math.floor(at / ms))
   return [...periods.values()].flatMap((same) => same.toSorted((a, b) => a.free - b.free).slice(0, 1))
 }
 

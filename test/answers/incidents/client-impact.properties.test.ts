@@ -1,5 +1,5 @@
 /** The arithmetic of an incident's impact, against sums that are taken sample by sample. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ClientImpact, type ImpactTiming, type SavedImpact } from '../../../src/answers/incidents/client-impact.ts'
 import { nothingAffected, type AffectedByName } from '../../../src/engine/tracking/ledger/account.ts'
@@ -103,7 +103,7 @@ function expectedFigures(all: readonly Phase[]): Record<string, readonly number[
 }
 
 describe('the impact', () => {
-  it('of each topic and group is the sum of its periods, and the longest stretch without writes is kept', () => {
+  it('of each topic and group is the sum of its periods, and the longest stretch without writes is kept', async () => {
     const property = fc.property(phases, (all) => {
       const record = impactOf(all).record()
       expect(figuresOf(record)).toEqual(expectedFigures(all))
@@ -121,10 +121,10 @@ describe('the impact', () => {
       const span = { from: start + sumOf(all.slice(0, first)), until: start + sumOf(all.slice(0, last + 1)) }
       expect(record.span).toEqual(first < 0 ? undefined : span)
     })
-    fc.assert(property, runs(200))
+    await fc.assert(property, runs(200))
   })
 
-  it('includes a short restart of the exporter if the fault shows on both sides, and never a long one', () => {
+  it('includes a short restart of the exporter if the fault shows on both sides, and never a long one', async () => {
     const gaps = fc.oneof(fc.integer({ min: 1, max: 60_000 }), fc.integer({ min: 60_001, max: 600_000 }))
     const property = fc.property(phases, phase, gaps, phases, (before, around, gapMs, after) => {
       const first = new ClientImpact()
@@ -139,10 +139,10 @@ describe('the impact', () => {
       const bridged = gapMs <= 60_000 ? [{ ...around, ms: gapMs }] : []
       expect(figuresOf(second.record())).toEqual(expectedFigures([...before, around, ...bridged, around, ...after]))
     })
-    fc.assert(property, runs(150))
+    await fc.assert(property, runs(150))
   })
 
-  it('lists the worst topics, user topics first, and counts the rest', () => {
+  it('lists the worst topics, user topics first, and counts the rest', async () => {
     const ends = fc.array(fc.record({ last: fc.nat(9), isInternal: fc.boolean() }), { maxLength: 450, size: 'max' })
     const property = fc.property(ends, (all) => {
       const named = all.map(({ last, isInternal }, i) => ({ name: `${isInternal ? '__' : ''}t${i}`, last, isInternal }))
@@ -159,10 +159,10 @@ describe('the impact', () => {
       )
       expect(listed.length + moreTopics).toBe(all.length)
     })
-    fc.assert(property, runs(25))
+    await fc.assert(property, runs(25))
   })
 
-  it('of a rolling restart is the sum of its restarts', () => {
+  it('of a rolling restart is the sum of its restarts', async () => {
     const recordOf = (all: readonly Phase[], i: number): Omit<IncidentRecord, 'lanes'> => {
       const from = start + i * 200_000
       const lists = { aliases: [], losses: [], degraded: [], advice: [], alerts: [], gaps: [], unconfirmed: [] }
@@ -174,23 +174,23 @@ describe('the impact', () => {
       expect(figuresOf(impact)).toEqual(expectedFigures(restarts.flat()))
       expect([id, ...aliases]).toEqual(restarts.map((_, i) => String(i)))
     })
-    fc.assert(property, runs(60))
+    await fc.assert(property, runs(60))
   })
 
-  it('keeps its durations, and moves all its times, if the system clock is set back', () => {
+  it('keeps its durations, and moves all its times, if the system clock is set back', async () => {
     const property = fc.property(phases, fc.integer({ min: 1, max: 86_400_000 }), (all, backMs) => {
       const earlier = impactOf(all, start - backMs, new ClientImpact(), { ...dating, from: start - backMs })
       expect(shiftImpact(impactOf(all).save(), { byMs: -backMs })).toEqual(earlier.save())
     })
-    fc.assert(property, runs(60))
+    await fc.assert(property, runs(60))
   })
 })
 
-it('a list that grows item by item keeps its first and its newest items, up to the limit', () => {
+it('a list that grows item by item keeps its first and its newest items, up to the limit', async () => {
   const property = fc.property(fc.nat(400), fc.constantFrom(...Object.values(maxItems)), (length, max) => {
     const all = Array.from({ length }, (_, i) => i)
     const kept = all.reduce<readonly number[]>((list, item) => keepEnds([...list, item], max), [])
     expect(kept).toEqual(length <= max ? all : all.filter((i) => i < max / 2 || i >= length - max / 2))
   })
-  fc.assert(property, runs(40))
+  await fc.assert(property, runs(40))
 })

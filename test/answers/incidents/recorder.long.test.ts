@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { unwritableSecondsOf } from '../../../src/engine/tracking/ledger/ledger.ts'
 import { describeIncident } from '../../../src/answers/incidents/describe.ts'
@@ -610,7 +610,7 @@ it('agrees with the model for any sequence of failures and restarts', async () =
     broker: fc.integer({ min: 1, max: 3 }),
     seconds: fc.integer({ min: 2, max: 45 }),
   })
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 10 }), async (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 10 }), async (steps) => {
     const cluster = watchedCluster()
     let awaySeconds = 0
     const listed = new Set<string>()

@@ -2,7 +2,7 @@
  * What holds for the incidents of any history, including hangs, network faults and stalls.
  * recorder.long.test.ts compares the durations with the model's own account.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { maxItems } from '../../../src/answers/incidents/record.ts'
 import { IncidentRecorder, retentionMs } from '../../../src/answers/incidents/recorder.ts'
@@ -81,7 +81,7 @@ async function expectRestoredByRestart(cluster: WatchedCluster): Promise<void> {
 
 // One property for all of this, because playing a history takes far longer than the checks.
 it('incidents are consistent, never overlap, keep their ids, survive a restart, and end with the recovery', async () => {
-  const property = fc.asyncProperty(histories, async ({ isKraft, steps }) => {
+  const property = fc.property(histories, async ({ isKraft, steps }) => {
     const cluster = new WatchedCluster()
     cluster.isKraft = isKraft
     cluster.pass(8)
@@ -107,7 +107,7 @@ it('incidents are consistent, never overlap, keep their ids, survive a restart, 
   await fc.assert(property, runs(5))
 })
 
-it('the records stay within their number and size, and the list claims to be complete only where it is', () => {
+it('the records stay within their number and size, and the list claims to be complete only where it is', async () => {
   const crashed = watchedCluster().kill(1).pass(8).start(1).pass(6)
   // After a few minutes nothing more is added to an incident.
   crashed.store.pass(200_000)
@@ -135,5 +135,5 @@ it('the records stay within their number and size, and the list claims to be com
     const claimed = records.filter(({ until }) => until > (recorder.recordedSince ?? 0))
     expect(claimed.every((record) => kept.has(record))).toBe(true)
   })
-  fc.assert(property, runs(15))
+  await fc.assert(property, runs(15))
 })

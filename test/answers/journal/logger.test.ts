@@ -58,7 +58,7 @@ describe('createLogger', () => {
       logger.debug('unseen')
       logger.warn({ detail: 'a\\nb' }, 'look here')
       process.exit(0)`
-    const child = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
+    const child = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
       encoding: 'utf8',
     })
     return child.stderr.split('\n')

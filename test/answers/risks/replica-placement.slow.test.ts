@@ -1,5 +1,5 @@
 /** Properties of reassignment plans, and of the changes of min ISR around them, on generated clusters. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { placeReplicas, reassignmentJson, type Move } from '../../../src/answers/risks/replica-placement.ts'
 import { maxMovesInPlan, maxTopicsInCommand, topicFixes } from '../../../src/answers/risks/topic-fixes.ts'
@@ -59,7 +59,7 @@ describe('a reassignment plan', () => {
     }),
   )
 
-  it('is valid, keeps the preferred leaders, and names only partitions that change', () => {
+  it('is valid, keeps the preferred leaders, and names only partitions that change', async () => {
     const property = fc.property(anyCase, ({ racks, rows, factor, minIsr }) => {
       const moves = plan(racks, rows, factor, minIsr)
       applied({ t: rows }, moves)['t']?.forEach((replicas, partition) => {
@@ -74,10 +74,10 @@ describe('a reassignment plan', () => {
         expect(added).not.toEqual([])
       }
     })
-    fc.assert(property, seeded)
+    await fc.assert(property, seeded)
   })
 
-  it('survives a rack failure as well as any placement can, with the fewest copies of all such placements', () => {
+  it('survives a rack failure as well as any placement can, with the fewest copies of all such placements', async () => {
     const property = fc.property(anyCase, ({ racks, rows, factor, minIsr }) => {
       const sets = [...racks.keys()].reduce<Replicas[]>((all, id) => [...all, ...all.map((set) => [...set, id])], [[]])
       const knowsRacks = ![...racks.values()].includes(undefined)
@@ -94,26 +94,26 @@ describe('a reassignment plan', () => {
         expect(copies(replicas)).toBe(Math.min(...candidates.filter((set) => grade(set) === best).map(copies)))
       })
     })
-    fc.assert(property, seeded)
+    await fc.assert(property, seeded)
   })
 
-  it('is empty once applied, and does not depend on the order of the brokers', () => {
+  it('is empty once applied, and does not depend on the order of the brokers', async () => {
     const property = fc.property(anyCase, ({ racks, rows, factor, minIsr }) => {
       const moves = plan(racks, rows, factor, minIsr)
       expect(plan(racks, applied({ t: rows }, moves)['t'] ?? [], factor, minIsr)).toEqual([])
       expect(plan(new Map([...racks].reverse()), rows, factor, minIsr)).toEqual(moves)
     })
-    fc.assert(property, seeded)
+    await fc.assert(property, seeded)
   })
 
-  it('leaves evenly loaded brokers evenly loaded', () => {
+  it('leaves evenly loaded brokers evenly loaded', async () => {
     const property = fc.property(fc.integer({ min: 3, max: 12 }), fc.integer({ min: 1, max: 9 }), (brokers, each) => {
       const rows = range(brokers * each).map((row) => [row % brokers])
       const moves = plan(noRacks(brokers), rows, 3, 2)
       const loads = [...countIds(Int32Array.from(moves.flatMap(({ replicas }) => replicas))).values()]
       expect(Math.max(...loads) - Math.min(...loads)).toBeLessThanOrEqual(2)
     })
-    fc.assert(property, { ...seeded, numRuns: 60 })
+    await fc.assert(property, { ...seeded, numRuns: 60 })
   })
 
   it("spreads a failed broker's leaders over both other brokers", () => {
@@ -176,7 +176,7 @@ describe('the fixes of topics', () => {
     }),
   )
 
-  it('never block writes, and touch neither the canary nor a topic whose min ISR is unknown', () => {
+  it('never block writes, and touch neither the canary nor a topic whose min ISR is unknown', async () => {
     const property = fc.property(anyCluster, ({ racks, assignment, minIsrs, mayReassign }) => {
       const fixes = fixesFor(racks, assignment, minIsrs, mayReassign)
       const before: Assignment = assignment
@@ -189,17 +189,17 @@ describe('the fixes of topics', () => {
       expect(touched.filter((topic) => topic === 'canary' || (minIsrs as MinIsrs)[topic] === 0)).toEqual([])
       if (!mayReassign) expect([...fixes.beforeMoves, ...fixes.moves]).toEqual([])
     })
-    fc.assert(property, seeded)
+    await fc.assert(property, seeded)
   })
 
-  it('make writes survive a broker failure, and leave nothing for a second round', () => {
+  it('make writes survive a broker failure, and leave nothing for a second round', async () => {
     const property = fc.property(anyCluster, ({ racks, assignment, minIsrs }) => {
       const fixes = fixesFor(racks, assignment, minIsrs)
       if (racks.size >= 3 && minIsrs.t > 0) expect(fixes.after['t']).toBeLessThan(fewest(fixes.assignment['t']))
       const again = fixesFor(racks, fixes.assignment, fixes.after)
       expect([...again.beforeMoves, ...again.moves, ...again.afterMoves]).toEqual([])
     })
-    fc.assert(property, seeded)
+    await fc.assert(property, seeded)
   })
 
   it.each<[string, number, number, number, number]>([

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { destinationsOf } from '../../../src/config/destinations.ts'
 import { loadConfig } from '../../../src/config/load.ts'
-import { bypassesProxy, proxyWarnings, type ProxySupport } from '../../../src/collect/net/proxy.ts'
+import { bypassesProxy, proxyWarnings } from '../../../src/collect/net/proxy.ts'
 
 it.each([
   ['', 'http://am', false],
@@ -32,18 +32,17 @@ it.each([
 describe('a proxy that is not used', () => {
   const proxy = 'http://user:hunter2@proxy:3128'
   const webhook = ['--alert.webhook=https://chat.example.com/token']
-  function warnings(argv: readonly string[], env: Record<string, string>, support: ProxySupport): readonly string[] {
+  function warnings(argv: readonly string[], env: Record<string, string>, isEnabled: boolean): readonly string[] {
     const loaded = loadConfig(argv, {})
     if (!loaded.ok) throw new Error(loaded.message)
-    return proxyWarnings(destinationsOf(loaded.config), env, support)
+    return proxyWarnings(destinationsOf(loaded.config), env, isEnabled)
   }
 
-  it.each<[ProxySupport, string, string]>([
-    ['unsupported', proxy, 'a proxy needs Node 22.21, 24.5 or newer, and NODE_USE_ENV_PROXY=1'],
-    ['disabled', proxy, 'set NODE_USE_ENV_PROXY=1 to use the proxy, or add the hosts to NO_PROXY'],
-    ['enabled', 'socks5://proxy:1080', "the proxy's URL has to begin with http:// or https://"],
-  ])('gives a warning without secrets where support is %s', (support, url, remedy) => {
-    expect(warnings(webhook, { https_proxy: url }, support)).toEqual([
+  it.each<[boolean, string, string]>([
+    [false, proxy, 'set NODE_USE_ENV_PROXY=1 to use the proxy, or add the hosts to NO_PROXY'],
+    [true, 'socks5://proxy:1080', "the proxy's URL has to begin with http:// or https://"],
+  ])('gives a warning without secrets if NODE_USE_ENV_PROXY is %s', (isEnabled, url, remedy) => {
+    expect(warnings(webhook, { https_proxy: url }, isEnabled)).toEqual([
       `https_proxy is ignored, and requests to chat.example.com are sent directly: ${remedy}`,
     ])
   })
@@ -60,14 +59,14 @@ describe('a proxy that is not used', () => {
       ],
     ],
   ])('gives a warning for authentication at %s', (host, flags) => {
-    expect(warnings(['--sasl.enabled', ...flags], { HTTPS_PROXY: proxy }, 'unsupported')).toEqual([
+    expect(warnings(['--sasl.enabled', ...flags], { HTTPS_PROXY: proxy }, false)).toEqual([
       expect.stringContaining(`requests to ${host} are sent directly`),
     ])
   })
 
   it('gives no warning where no request would go through it, or where it is used', () => {
-    expect(warnings([], { HTTPS_PROXY: proxy }, 'unsupported')).toEqual([])
-    expect(warnings(webhook, { HTTPS_PROXY: proxy, NO_PROXY: 'example.com' }, 'unsupported')).toEqual([])
-    expect(warnings(webhook, { HTTPS_PROXY: proxy }, 'enabled')).toEqual([])
+    expect(warnings([], { HTTPS_PROXY: proxy }, false)).toEqual([])
+    expect(warnings(webhook, { HTTPS_PROXY: proxy, NO_PROXY: 'example.com' }, false)).toEqual([])
+    expect(warnings(webhook, { HTTPS_PROXY: proxy }, true)).toEqual([])
   })
 })

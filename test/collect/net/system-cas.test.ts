@@ -12,10 +12,11 @@ const scratch = mkdtempSync(join(tmpdir(), 'system-cas-'))
 const at = (name: string): string => join(scratch, name)
 afterAll(() => rmSync(scratch, { recursive: true }))
 
-const names = ['file', 'extra', 'a/any-name', 'b/ca.pem', 'odd/huge']
+const names = ['file', 'a/any-name', 'b/ca.pem', 'odd/huge']
 for (const directory of ['a', 'b', 'odd', 'odd/directory']) mkdirSync(at(directory))
 const cas = new Map(names.map((name) => [name, issue(name, { isCa: true }).cert]))
 for (const [name, cert] of cas) writeFileSync(at(name), cert)
+writeFileSync(at('root'), rootCertificates[0] ?? '')
 truncateSync(at('odd/huge'), 2 ** 30)
 writeFileSync(at('odd/text'), 'no certificate')
 execFileSync('mkfifo', [at('odd/fifo')])
@@ -29,11 +30,6 @@ it.each<[why: string, env: NodeJS.ProcessEnv, added: string[]]>([
     { SSL_CERT_DIR: `${at('a')}:${at('absent')}:${at('b')}` },
     ['a/any-name', 'b/ca.pem'],
   ],
-  [
-    'a file beside NODE_EXTRA_CA_CERTS',
-    { SSL_CERT_FILE: at('file'), NODE_EXTRA_CA_CERTS: at('extra') },
-    ['file', 'extra'],
-  ],
   ['a file beside others that are unusable', { SSL_CERT_FILE: at('file'), SSL_CERT_DIR: at('odd') }, ['file']],
 ])("adds %s to Node's CAs", (_, env, added) => {
   const trusted = withSystemCas({ ...absent, ...env }) ?? ''
@@ -45,7 +41,7 @@ it.each<[why: string, env: NodeJS.ProcessEnv]>([
   ['without the variables', {}],
   ['for absent paths', absent],
   ['for a FIFO', { ...absent, SSL_CERT_FILE: at('odd/fifo') }],
-  ['if Node has the CA already', { ...absent, SSL_CERT_FILE: at('extra'), NODE_EXTRA_CA_CERTS: at('extra') }],
+  ['if Node has the CA already', { ...absent, SSL_CERT_FILE: at('root') }],
 ])("keeps Node's defaults %s", (_, env) => {
   expect(withSystemCas(env)).toBeUndefined()
 })

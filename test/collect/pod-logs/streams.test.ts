@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { KubernetesClient } from '../../../src/collect/kubernetes/client.ts'
 import type { LogsUpdate } from '../../../src/collect/logs/remote/origin.ts'
@@ -9,7 +9,7 @@ import { StampedLines } from '../../../src/collect/pod-logs/stamped-lines.ts'
 import { runs } from '../../support/property-runs.ts'
 import { ago, podObject } from './pods.ts'
 
-it('passes on each line once, wherever the streams break', () => {
+it('passes on each line once, wherever the streams break', async () => {
   const pauses = fc.array(fc.constantFrom(0, 1, 400, 1_500), { minLength: 1, maxLength: 30 })
   const property = fc.property(
     pauses,
@@ -32,7 +32,7 @@ it('passes on each line once, wherever the streams break', () => {
       expect(seen).toEqual(pausesMs.map((_, i) => String(i)))
     },
   )
-  fc.assert(property, runs(200))
+  await fc.assert(property, runs(200))
 })
 
 it('passes on a line only once, even if its timestamp is older than that of the line before it', () => {

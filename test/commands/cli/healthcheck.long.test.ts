@@ -23,7 +23,7 @@ async function runCheck(server: Server, settings: Readonly<Record<string, string
   await once(server, 'listening')
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
   const env = { PATH: process.env['PATH'], KAFKA_HA_WEB_LISTEN_ADDRESS: address, ...settings }
-  const check = spawn(process.execPath, ['--import', 'tsx', 'src/commands/cli/healthcheck.ts'], {
+  const check = spawn(process.execPath, ['src/commands/cli/healthcheck.ts'], {
     env,
     stdio: 'inherit',
   })
@@ -74,10 +74,7 @@ it.concurrent('does not count a proxy response as healthy', async () => {
   const proxy = createHttp((_, response) => response.writeHead(502).end()).listen(0, '127.0.0.1')
   await once(proxy, 'listening')
   const { port } = proxy.address() as AddressInfo
-  // Node 20 has no proxy support, so the test redirects the global agent like NODE_USE_ENV_PROXY does in later
-  // versions.
-  const redirect = `import http from 'node:http'; import net from 'node:net'; http.globalAgent.createConnection = () => net.connect(${port}, '127.0.0.1')`
-  const settings = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(redirect)}` }
+  const settings = { NODE_USE_ENV_PROXY: '1', http_proxy: `http://127.0.0.1:${port}`, no_proxy: '', NO_PROXY: '' }
   const code = await runCheck(
     createHttp(() => undefined),
     settings,
@@ -120,7 +117,7 @@ describe.runIf(process.platform === 'linux')('beside a running exporter', () => 
     })
     await once(exporter.stdout, 'data')
     const env = { PATH: process.env['PATH'], KAFKA_HA_CONFIG_FILE: at('c.yml') }
-    const check = spawn(process.execPath, ['--import', 'tsx', at('healthcheck.ts')], { env, stdio: 'inherit' })
+    const check = spawn(process.execPath, [at('healthcheck.ts')], { env, stdio: 'inherit' })
     expect((await once(check, 'exit'))[0]).toBe(expected)
   })
 })

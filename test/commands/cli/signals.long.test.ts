@@ -5,10 +5,8 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { temporaryDirectory } from '../../server/reload/running-app.ts'
 
-const node = ['--import', 'tsx']
-
 function start(flag = '--kafka.server=127.0.0.1:1', nodeFlags: readonly string[] = []) {
-  const argv = [...node, ...nodeFlags, 'src/main.ts', flag, '--web.listen-address=127.0.0.1:0']
+  const argv = [...nodeFlags, 'src/main.ts', flag, '--web.listen-address=127.0.0.1:0']
   const child = spawn(process.execPath, argv, { stdio: ['ignore', 'ignore', 'pipe'] })
   onTestFinished(() => void child.kill('SIGKILL'))
   let log = ''
@@ -44,7 +42,7 @@ it('a SIGHUP that arrives before there is a logger is reported afterwards', () =
     await once(process, 'SIGHUP')
     clearTimeout(keepAlive)
     onHangup(() => console.log('reported'))`
-  const result = spawnSync(process.execPath, [...node, '--input-type=module', '--eval', script], { encoding: 'utf8' })
+  const result = spawnSync(process.execPath, ['--input-type=module', '--eval', script], { encoding: 'utf8' })
   expect(result).toMatchObject({ status: 0, stdout: 'reported\n' })
 })
 

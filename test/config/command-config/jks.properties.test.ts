@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { openStore } from '../../../src/config/security/key-stores/open.ts'
 import { runs } from '../../support/property-runs.ts'
@@ -77,24 +77,24 @@ describe('a damaged JKS store', () => {
     )
     .filter((bytes) => !bytes.subarray(0, whole.length).equals(whole))
 
-  it('is refused as damaged, whatever has changed', () => {
+  it('is refused as damaged, whatever has changed', async () => {
     const property = fc.property(damaged, (store) => {
       expect(as('keystore', store, password)).toEqual({
         ok: false,
         message: expect.stringContaining('damaged') as string,
       })
     })
-    fc.assert(property, runs(100))
+    await fc.assert(property, runs(100))
   })
 
-  it('is refused even without a password, wherever it ends', () => {
+  it('is refused even without a password, wherever it ends', async () => {
     const property = fc.property(position, (length) => {
       expect(openStore(whole.subarray(0, length), { store: undefined, keys: [] })).toEqual({ failure: 'malformed' })
     })
-    fc.assert(property, runs(200))
+    await fc.assert(property, runs(200))
   })
 
-  it('is handled quickly and never yields a wrong key, even if its checksum is skipped', () => {
+  it('is handled quickly and never yields a wrong key, even if its checksum is skipped', async () => {
     const property = fc.property(damaged, (store) => {
       const before = process.cpuUsage()
       const opened = openStore(store, { store: undefined, keys: ['geheim'] })
@@ -102,6 +102,6 @@ describe('a damaged JKS store', () => {
       if ('keys' in opened)
         expect(opened.keys.map((key) => key.export({ type: 'pkcs8', format: 'pem' }))).toEqual([text(client.key)])
     })
-    fc.assert(property, runs(100))
+    await fc.assert(property, runs(100))
   })
 })

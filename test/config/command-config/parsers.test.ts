@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseJaas } from '../../../src/config/command-config/jaas.ts'
 import { parseProperties, parsePropertiesFile } from '../../../src/config/command-config/java-properties.ts'
@@ -52,7 +52,7 @@ describe('a properties file', () => {
     })
   })
 
-  it('gives back any keys and values, however they are separated, continued and commented', () => {
+  it('gives back any keys and values, however they are separated, continued and commented', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 8 })
     const entry = fc.record({
       key: text.filter((key) => key !== ''),
@@ -72,7 +72,7 @@ describe('a properties file', () => {
       )
       expect(parsed(lines.join(''))).toEqual(entries.map(({ key, value }) => [key, value]))
     })
-    fc.assert(property, seeded)
+    await fc.assert(property, seeded)
   })
 })
 
@@ -93,7 +93,7 @@ describe('a JAAS line', () => {
     expect(passwordOf(options)).toBe(password)
   })
 
-  it('gives back any password', () => {
+  it('gives back any password', async () => {
     const property = fc.property(fc.string({ unit: 'binary' }), fc.constantFrom('"', "'"), (password, quote) => {
       const escaped = password
         .replaceAll(/["'\\]/g, '\\$&')
@@ -101,6 +101,6 @@ describe('a JAAS line', () => {
         .replaceAll('\r', '\\r')
       expect(passwordOf(`password=${quote}${escaped}${quote};`)).toBe(password)
     })
-    fc.assert(property, seeded)
+    await fc.assert(property, seeded)
   })
 })

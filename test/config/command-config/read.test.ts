@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { KafkaConfig } from '../../../src/config/config.ts'
 import { loadConfig } from '../../../src/config/load.ts'
@@ -270,7 +270,7 @@ it('a misspelled flag for the address is one error', () => {
   expect(loaded).toEqual({ ok: false, message: '--bootstrap-server: unknown flag; did you mean --kafka.server?' })
 })
 
-it('a damaged file never shows its secrets, and never sends the password without TLS', () => {
+it('a damaged file never shows its secrets, and never sends the password without TLS', async () => {
   const text = `${scram('\\\n username="u" \\\n password="geheim";')}ssl.truststore.password=geheim\nssl.key.password=geheim\n`
   const edit = fc.tuple(fc.nat(text.length), fc.nat(2), fc.constantFrom('', '\\', '\n', ' ', '"', "'", '#', '=', ';'))
   const property = fc.property(fc.array(edit, { maxLength: 3 }), (edits) => {
@@ -279,7 +279,7 @@ it('a damaged file never shows its secrets, and never sends the password without
     expect(loaded.ok ? [checkOutput(loaded), ...loaded.warnings].join() : loaded.message).not.toContain('geheim')
     if (loaded.ok && loaded.config.kafka.sasl) expect(loaded.config.kafka.tls).toBeDefined()
   })
-  fc.assert(property, { seed: 35, numRuns: 150 })
+  await fc.assert(property, { seed: 35, numRuns: 150 })
 })
 
 it('the output of --config.check loads to the same login', () => {

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { openStore } from '../../../src/config/security/key-stores/open.ts'
 import { checkOutput } from '../../../src/config/redacted.ts'
@@ -65,7 +65,7 @@ describe('a PKCS#12 key store, whatever its name', () => {
     expect(kafkaOf(asKeyStore(path)).tls?.client?.key.reveal()).toBe(text(client.key))
   })
 
-  it('is refused or gives the same content if a byte has changed', () => {
+  it('is refused or gives the same content if a byte has changed', async () => {
     const bytes = readFileSync(keyStore('-iter', '1'))
     const contentOf = (store: Uint8Array): string | undefined => {
       const opened = openStore(store, { store: 'geheim', keys: ['geheim'] })
@@ -75,7 +75,7 @@ describe('a PKCS#12 key store, whatever its name', () => {
       expect([undefined, text(client.cert) + text(tls.ca)]).toContain(contentOf(Uint8Array.from(bytes).with(at, byte)))
     })
     expect(contentOf(bytes)).toBeDefined()
-    fc.assert(property, { seed: 35, numRuns: 200 })
+    await fc.assert(property, { seed: 35, numRuns: 200 })
   })
 })
 

@@ -3,7 +3,7 @@
  * environment, defaults and entries has its property in fleet.slow.test.ts.
  */
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
 import { isSame, isSameExceptCredentials } from '../../../src/config/comparison.ts'
@@ -93,7 +93,7 @@ function hasPassword(set: Options): boolean {
 }
 
 describe('the secrets of a fleet', () => {
-  it('stay with their cluster, and the default password with its user', () => {
+  it('stay with their cluster, and the default password with its user', async () => {
     const property = fc.property(tops, entries, (top, all) => {
       const loaded = load(top, all)
       const wouldLeak = all.some(([, set]) => set['sasl.username'] === 'v' && !hasPassword(set))
@@ -108,12 +108,12 @@ describe('the secrets of a fleet', () => {
         expect(config).toMatchObject({ kafka: { sasl: { password: secretOf(hasPassword(set) ? name : 'top') } } })
       }
     })
-    fc.assert(property, runs(25))
+    await fc.assert(property, runs(25))
   })
 })
 
 describe('a cluster', () => {
-  it('is the same in any order of the entries, and without the other clusters', () => {
+  it('is the same in any order of the entries, and without the other clusters', async () => {
     const orders = entries.chain((all) =>
       fc.tuple(fc.constant(all), fc.shuffledSubarray([...all], { minLength: all.length })),
     )
@@ -125,12 +125,12 @@ describe('a cluster', () => {
       for (const [name, alone] of clustersOf(load(top, shuffled.slice(-1))))
         expect(revealed(alone)).toEqual(revealed(loaded.clusters?.get(name)))
     })
-    fc.assert(property, runs(12))
+    await fc.assert(property, runs(12))
   })
 })
 
 describe('the comparison of a reload', () => {
-  it('finds exactly the clusters that an edit has changed', () => {
+  it('finds exactly the clusters that an edit has changed', async () => {
     const edits = fc.constantFrom(...choices.flat())
     const property = fc.property(tops, entries, edits, fc.boolean(), (top, all, edit, isOfTop) => {
       const edited = (set: Options): Options => {
@@ -146,10 +146,10 @@ describe('the comparison of a reload', () => {
         if (!isOfTop && name !== 'c0') expect(hasChanged).toBe(false)
       }
     })
-    fc.assert(property, runs(25))
+    await fc.assert(property, runs(25))
   })
 
-  it('sees a new password, but keeps the connections for it', () => {
+  it('sees a new password, but keeps the connections for it', async () => {
     const password = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !text.includes('\0'))
     const kafkaWith = (text: string) => {
       const sasl = { enabled: true, username: 'u', password: text }
@@ -159,7 +159,7 @@ describe('the comparison of a reload', () => {
       const [before, after] = [kafkaWith(first), kafkaWith(second)]
       expect([isSame(before, after), isSameExceptCredentials(before, after)]).toEqual([first === second, true])
     })
-    fc.assert(property, runs(10))
+    await fc.assert(property, runs(10))
   })
 })
 
@@ -173,7 +173,7 @@ describe('the name of a cluster', () => {
     fc.constantFrom(...special),
   )
 
-  it('is refused, or is kept as written and gives the cluster its own URL and files', () => {
+  it('is refused, or is kept as written and gives the cluster its own URL and files', async () => {
     const property = fc.property(fc.uniqueArray(name, { minLength: 1, maxLength: 3 }), (names) => {
       const own = { 'kafka.server': 'k', 'logs.kafka': '/server.log' }
       const loaded = load(
@@ -196,6 +196,6 @@ describe('the name of a cluster', () => {
       expect(new Set(files.map((file) => file?.toLowerCase())).size).toBe(files.length)
       expect(revealed(clustersOf(loadText(checkOutput(loaded))))).toEqual(revealed(loaded.clusters))
     })
-    fc.assert(property, runs(50))
+    await fc.assert(property, runs(50))
   })
 })

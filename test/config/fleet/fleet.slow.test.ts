@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
 import type { Config } from '../../../src/config/config.ts'
@@ -378,7 +378,7 @@ describe('any fleet', () => {
   const flagsOf = (flat: Options): string[] => Object.entries(flat).map(([name, value]) => `--${name}=${value}`)
   const variableOf = (name: string): string => `KAFKA_HA_${name.replaceAll(/[.-]/g, '_').toUpperCase()}`
 
-  it('gives each cluster what a process of its own would have, and prints a file that loads to the same', () => {
+  it('gives each cluster what a process of its own would have, and prints a file that loads to the same', async () => {
     const property = fc.property(fleets, ({ top, env, flags, entries }) => {
       const own = entries.map((options, i) => ({ ...options, 'kafka.server': `k${i}` }))
       const clusters = Object.fromEntries(own.map((options, i) => [`c${i}`, nested(options)]))
@@ -401,10 +401,10 @@ describe('any fleet', () => {
       expect(printed).not.toContain('geheim')
       expect(revealed(valid(load(printed)).clusters)).toEqual(revealed(loaded.clusters))
     })
-    fc.assert(property, { seed: 1, numRuns: 40 })
+    await fc.assert(property, { seed: 1, numRuns: 40 })
   })
 
-  it('is loaded or refused, whatever an entry holds', () => {
+  it('is loaded or refused, whatever an entry holds', async () => {
     const key = fc.constantFrom(
       'kafka',
       'server',
@@ -422,7 +422,7 @@ describe('any fleet', () => {
       const loaded = load(stringify({ alert: top, clusters: { a } }))
       expect(loaded.ok ? loaded.file : loaded.message).not.toMatch(/^$|geheim|undefined/)
     })
-    fc.assert(property, { seed: 1, numRuns: 100 })
+    await fc.assert(property, { seed: 1, numRuns: 100 })
   })
 })
 

@@ -130,7 +130,7 @@ describe('a constant label that collides with a family’s label', () => {
   })
 
   it('is a warning of --config.check', () => {
-    const argv = ['--import', 'tsx', 'src/main.ts', '--config.check', '--kafka.labels=alertname=x,env=test']
+    const argv = ['src/main.ts', '--config.check', '--kafka.labels=alertname=x,env=test']
     const { status, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', env: {} })
     expect(status).toBe(0)
     expect(stderr.match(/^warning: .*/gm)).toEqual([

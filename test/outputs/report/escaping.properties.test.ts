@@ -1,5 +1,5 @@
 /** Text from outside, in every field of an incident that can hold it, never becomes markup in a report. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Marked } from 'marked'
 import { expect, it } from 'vitest'
 import { incidentMarkdown } from '../../../src/outputs/report/markdown.ts'
@@ -24,7 +24,7 @@ function tagsOf(html: string): readonly string[] {
 
 const controlCharacter = /(?!\n)[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u
 
-it('the Markdown has the same elements with any text', () => {
+it('the Markdown has the same elements with any text', async () => {
   const marked = new Marked({ gfm: true })
   const markdownOf = (text: string): string => incidentMarkdown(hostileIncident(text), sampleNow, { cluster: text })
   // A word with Markdown syntax is shown as code.
@@ -36,10 +36,10 @@ it('the Markdown has the same elements with any text', () => {
     expect(elementsOf(markdown)).toEqual(harmless)
     expect(markdown).not.toMatch(controlCharacter)
   })
-  fc.assert(property, runs(120))
+  await fc.assert(property, runs(120))
 })
 
-it('the pages have the same elements and attributes with any text, and show it', () => {
+it('the pages have the same elements and attributes with any text, and show it', async () => {
   const pagesOf = (text: string): string => {
     const incident = hostileIncident(text)
     return [incidentView(incident, sampleNow, text), incidentListView([incident], sampleNow)].join('\n')
@@ -56,5 +56,5 @@ it('the pages have the same elements and attributes with any text, and show it',
     const shown = title.replaceAll(/&[#\w]+;/g, (entity) => entities[entity] ?? entity)
     expect(shown).toBe(text.replaceAll(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, '\ufffd'))
   })
-  fc.assert(property, runs(80))
+  await fc.assert(property, runs(80))
 })

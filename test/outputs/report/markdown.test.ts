@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Marked } from 'marked'
 import { expect, it } from 'vitest'
 import { markdownTable, markdownText } from '../../../src/outputs/report/markdown-text.ts'
@@ -37,7 +37,7 @@ it('hostile names do not change the structure of the document', () => {
   expect(structureOf(sample.hostileName)).toEqual(structureOf('harmless'))
 })
 
-it('any text renders as itself, in a table cell and in a list item', () => {
+it('any text renders as itself, in a table cell and in a list item', async () => {
   const pieces =
     '\\ ` | * _ __ [ ] ( ) < > <b> &amp; ~ # ! - -- + 1. 1) a : = http://a.invalid www.a.invalid a@b.invalid'
   const piece = fc.constantFrom(' ', ' ', ' ', ...pieces.split(' '))
@@ -48,7 +48,7 @@ it('any text renders as itself, in a table cell and in a list item', () => {
     const item = /^<ul>\n<li>(.*)<\/li>\n<\/ul>\n$/.exec(render(`- ${markdownText(text)}`))
     expect([textOf(cell?.[1]), textOf(item?.[1])]).toEqual([text, text])
   })
-  fc.assert(property, { seed: 1, numRuns: 1_000 })
+  await fc.assert(property, { seed: 1, numRuns: 1_000 })
 })
 
 it('can be one section of a document, in the zone of the logs', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { TimelineRow } from '../../../src/model/records/incident.ts'
 import { columnCount, rowsOf, statesByRank, type ChartRow } from '../../../src/outputs/report/timeline-rows.ts'
@@ -43,7 +43,7 @@ describe('the rows', () => {
     expect([99, 100, 299, 300].map((column) => states[column])).toEqual(['unknown', 'ok', 'ok', 'unknown'])
   })
 
-  it('never hides a fault, however short it is and however many servers there are', () => {
+  it('never hides a fault, however short it is and however many servers there are', async () => {
     const fault = fc.record({ from: fc.integer({ min: 0, max: 86_400 }), length: fc.integer({ min: 1, max: 900 }) })
     const property = fc.property(fc.array(fault, { minLength: 1, maxLength: 30, size: 'max' }), (faults) => {
       const lanes = faults.map(({ from, length }, id) =>
@@ -58,7 +58,7 @@ describe('the rows', () => {
         return rows.some((states) => states[column] === 'critical')
       })
     })
-    fc.assert(property, { seed: 1, numRuns: 60 })
+    await fc.assert(property, { seed: 1, numRuns: 60 })
   })
 })
 

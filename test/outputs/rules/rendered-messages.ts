@@ -1,5 +1,4 @@
 /** The messages of a recording: the exporter's own, and those that the shipped rules and templates make of its scrapes. */
-import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import { checkMessage } from '../../../testbed/monitoring/transcripts/message-checks.ts'
 import { messageOf, type Labels, type Message } from '../../../testbed/monitoring/transcripts/message.ts'
 import { promtoolTest } from '../../support/promtool.ts'
@@ -57,7 +56,7 @@ export function evaluate(scrapes: Scrapes, job: string, ruleFile: string): Evalu
     ),
   }
   const { text } = promtoolTest({ evaluation_interval: `${intervalSeconds}s`, tests: [test] }, rules)
-  const byTime = groupBy(text.split('alertname: ').slice(1), (failure) => /time: (\w+)/.exec(failure)?.[1])
+  const byTime = Map.groupBy(text.split('alertname: ').slice(1), (failure) => /time: (\w+)/.exec(failure)?.[1])
   return [...byTime.values()].map((failures) =>
     [...failures.join('').matchAll(/Labels:(.*)\s+Annotations:(.*)/g)].map(([, labels = '', annotations = '']) => ({
       labels: pairsIn(labels),

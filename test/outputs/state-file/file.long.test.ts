@@ -169,7 +169,7 @@ describe('a process with a heap of 64 MB, and a file of 25 MB', () => {
   ])('%s', async (_, change, outcome) => {
     writeFileSync(path(), change(await written()))
     const script = fileURLToPath(new URL('../../support/load-state-file.ts', import.meta.url))
-    const argv = ['--max-old-space-size=64', '--max-semi-space-size=4', '--import=tsx', script, path()]
+    const argv = ['--max-old-space-size=64', '--max-semi-space-size=4', script, path()]
     const { stdout } = await promisify(execFile)(process.execPath, argv)
     expect(JSON.parse(stdout)).toEqual(outcome)
   })

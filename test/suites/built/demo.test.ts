@@ -11,7 +11,7 @@ const MAIN = join(import.meta.dirname, '../../../testbed/demo/main.ts')
 const WITHOUT_JAVA = ['JAVA_HOME=/no/java', 'KAFKA_HOME=', 'KAFKA_HA_ALERT_WEBHOOK=']
 
 const demoWith = (env: readonly string[], ...flags: string[]) =>
-  run('env', [...WITHOUT_JAVA, ...env, process.execPath, '--import', 'tsx', MAIN, ...flags], { deadlineMs: 110_000 })
+  run('env', [...WITHOUT_JAVA, ...env, process.execPath, MAIN, ...flags], { deadlineMs: 110_000 })
 const demo = (...flags: string[]) => demoWith([], ...flags)
 
 /** The variables of a machine with Java, an empty cache, and a Maven that cannot download. */
@@ -19,7 +19,7 @@ function offline(): string[] {
   const home = mkdtempSync(join(tmpdir(), 'offline-'))
   onTestFinished(() => rmSync(home, { recursive: true }))
   mkdirSync(join(home, 'bin'))
-  const scripts = { java: `echo 'openjdk version "17.0.15"'`, mvn: 'echo "[ERROR] Connection refused"; exit 1' }
+  const scripts = { java: `echo 'openjdk version "25.0.3"'`, mvn: 'echo "[ERROR] Connection refused"; exit 1' }
   for (const [name, script] of Object.entries(scripts))
     writeFileSync(join(home, 'bin', name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   return [`JAVA_HOME=${home}`, `XDG_CACHE_HOME=${home}`, `PATH=${join(home, 'bin')}:${process.env['PATH']}`]

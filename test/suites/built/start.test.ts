@@ -1,4 +1,5 @@
 /** The built exporter between its first response to a liveness probe and the end of its start. */
+import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -19,6 +20,15 @@ it('loads no routes, Kafka client or logger before it listens', () => {
   const found = (pattern: RegExp) => [...new Set(sources.flatMap((path) => pattern.exec(path)?.[1] ?? []))].toSorted()
   expect(found(/node_modules\/([^/]+)/)).toEqual(['fastest-levenshtein', 're2js', 'yaml', 'zod'])
   expect(found(/src\/((?:answers|collect|outputs)\/.*)\//)).toEqual(['collect/net', 'outputs/web/http'])
+})
+
+it.each([
+  ['25.9.0', 3, 'kafka-ha-exporter needs Node 26 or newer, but this is Node 25.9.0\n'],
+  ['26.0.0', 0, ''],
+])('on Node %s, exits with %i after --version', (node, code, message) => {
+  const pretend = `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${node}'})`
+  const { status, stderr } = spawnSync(process.execPath, [pretend, BUILT, '--version'], { encoding: 'utf8' })
+  expect([status, stderr]).toEqual([code, message])
 })
 
 async function justListening(): Promise<Exporter> {

@@ -2,38 +2,31 @@
  * Uses the TypeScript compiler to enumerate JSON keys that appear only in rare states, and tables that cannot be
  * imported without running the program. Declarations are found by their content, so source files may move.
  */
-import ts from 'typescript'
+import * as ast from 'typescript/ast'
+import {
+  API,
+  ModuleKind,
+  TypeFlags,
+  type Checker,
+  type Program,
+  type RawCompilerOptions,
+  type Type,
+} from 'typescript/sync'
 
-const options: ts.CompilerOptions = {
-  module: ts.ModuleKind.NodeNext,
-  target: ts.ScriptTarget.ES2022,
-  lib: ['lib.es2023.d.ts'],
+const options: RawCompilerOptions = {
+  module: ModuleKind.NodeNext,
+  lib: ['lib.esnext.d.ts'],
   types: [],
   strict: true,
   exactOptionalPropertyTypes: true,
   noUncheckedIndexedAccess: true,
 }
 
-/**
- * Skips the types of all packages except zod, which defines the schemas. Loading the others would take most of the
- * time.
- */
-function quickHost(): ts.CompilerHost {
-  const host = ts.createCompilerHost(options)
-  const cache = ts.createModuleResolutionCache(host.getCurrentDirectory(), (name) => name, options)
-  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone
-  host.resolveModuleNameLiterals = (names, file) =>
-    names.map(({ text }) =>
-      text.startsWith('.') || text === 'zod'
-        ? ts.resolveModuleName(text, file, options, host, cache)
-        : { resolvedModule: undefined },
-    )
-  return host
-}
-
-export class Compiled {
-  readonly #program: ts.Program
-  readonly #checker: ts.TypeChecker
+/** The compiler runs in a process of its own, which ends when this object is disposed. */
+export class Compiled implements Disposable {
+  readonly #api = new API()
+  readonly #program: Program
+  readonly #checker: Checker
   readonly #main: string
   readonly #jsonTypes: string
 
@@ -41,13 +34,17 @@ export class Compiled {
   constructor(main: string, jsonTypes: string) {
     this.#main = main
     this.#jsonTypes = jsonTypes
-    this.#program = ts.createProgram([main, jsonTypes], options, quickHost())
-    this.#checker = this.#program.getTypeChecker()
+    this.#program = this.#api.createProgram([main, jsonTypes], options)
+    this.#checker = this.#program.getProject().checker
+  }
+
+  [Symbol.dispose](): void {
+    this.#api.close()
   }
 
   /** `status nodes[].name` for a key, `status level = ok` for each enumerated value. */
   jsonKeys(): readonly string[] {
-    const documents = this.#nodesOf(this.#jsonTypes).filter(ts.isPropertySignature)
+    const documents = this.#nodesOf(this.#jsonTypes).filter(ast.isPropertySignatureDeclaration)
     return documents.flatMap((member) => {
       const name = member.name.getText().replaceAll("'", '')
       return this.#pathsOf(this.#checker.getTypeAtLocation(member), '').map((path) => `${name} ${path}`)
@@ -56,39 +53,39 @@ export class Compiled {
 
   /** The keys of `--web.config.file`, from the schema that checks it. */
   webConfigKeys(): readonly string[] {
-    const declarations = this.#projectNodes().filter(ts.isVariableDeclaration)
+    const declarations = this.#projectNodes().filter(ast.isVariableDeclaration)
     return declarations
-      .filter((node) => ts.isSourceFile(node.parent.parent.parent) && node.getText().includes('tls_server_config:'))
+      .filter((node) => ast.isSourceFile(node.parent.parent.parent) && node.getText().includes('tls_server_config:'))
       .flatMap((node) => this.#checker.getTypeAtLocation(node).getProperty('_output') ?? [])
       .flatMap((output) => this.#pathsOf(this.#checker.getTypeOfSymbol(output), ''))
   }
 
   /** The keys of the table `commands` of the entry point. */
   subcommands(): readonly string[] {
-    const declarations = this.#nodesOf(this.#main).filter(ts.isVariableDeclaration)
+    const declarations = this.#nodesOf(this.#main).filter(ast.isVariableDeclaration)
     const table = declarations.find(({ name }) => name.getText() === 'commands')?.initializer
-    if (table === undefined || !ts.isObjectLiteralExpression(table)) return []
-    return table.properties.flatMap(({ name }) => name?.getText().replaceAll("'", '') ?? [])
+    if (table === undefined || !ast.isObjectLiteralExpression(table)) return []
+    return table.properties.flatMap((each) => ('name' in each ? each.name.getText().replaceAll("'", '') : []))
   }
 
   /** Environment variables that the code reads by name: `env['NAME']`, or `read('AWS_NAME')`. */
   namedVariables(): readonly string[] {
-    const isRead = ({ parent, text }: ts.StringLiteral): boolean =>
-      ts.isElementAccessExpression(parent) || (ts.isCallExpression(parent) && text.startsWith('AWS_'))
-    const literals = this.#projectNodes().filter(ts.isStringLiteral).filter(isRead)
+    const isRead = ({ parent, text }: ast.StringLiteral): boolean =>
+      ast.isElementAccessExpression(parent) || (ast.isCallExpression(parent) && text.startsWith('AWS_'))
+    const literals = this.#projectNodes().filter(ast.isStringLiteral).filter(isRead)
     // The bundler replaces BUILT_*.
     return literals.map(({ text }) => text).filter((text) => /^(?!BUILT_)[A-Z][A-Z0-9]*(_[A-Z0-9]+)+$/.test(text))
   }
 
-  #pathsOf(type: ts.Type, path: string): readonly string[] {
-    if (type.flags & ts.TypeFlags.Any) throw new Error(`the compiler does not know the type at "${path}"`)
-    if (type.isUnion()) return type.types.flatMap((member) => this.#pathsOf(member, path))
-    if (type.isStringLiteral()) return [`${path} = ${type.value}`]
+  #pathsOf(type: Type, path: string): readonly string[] {
+    if (type.flags & TypeFlags.Any) throw new Error(`the compiler does not know the type at "${path}"`)
+    if (type.isUnionType()) return type.getTypes().flatMap((member) => this.#pathsOf(member, path))
+    if (type.isStringLiteralType()) return [`${path} = ${type.value}`]
     if (this.#checker.isArrayLikeType(type)) {
       const item = type.getNumberIndexType()
       return item === undefined ? [] : this.#pathsOf(item, `${path}[]`)
     }
-    if (!(type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection))) return []
+    if (!(type.flags & (TypeFlags.Object | TypeFlags.Intersection))) return []
     return type.getProperties().flatMap((property) => {
       // The compiler's name for a property whose key is a symbol. JSON omits those.
       if (property.name.startsWith('__@')) return []
@@ -97,16 +94,16 @@ export class Compiled {
     })
   }
 
-  #projectNodes(): readonly ts.Node[] {
-    const projectFiles = this.#program.getSourceFiles().filter(({ isDeclarationFile }) => !isDeclarationFile)
-    return projectFiles.flatMap(({ fileName }) => this.#nodesOf(fileName))
+  #projectNodes(): readonly ast.Node[] {
+    const projectFiles = this.#program.getSourceFileNames().filter((name) => !/\.d\.[cm]?ts$/.test(name))
+    return projectFiles.flatMap((name) => this.#nodesOf(name))
   }
 
-  #nodesOf(fileName: string): readonly ts.Node[] {
+  #nodesOf(fileName: string): readonly ast.Node[] {
     const file = this.#program.getSourceFile(fileName)
     if (file === undefined) throw new Error(`${fileName} does not exist`)
-    const nodes: ts.Node[] = []
-    const visit = (node: ts.Node): void => {
+    const nodes: ast.Node[] = []
+    const visit = (node: ast.Node): void => {
       nodes.push(node)
       node.forEachChild(visit)
     }

@@ -31,7 +31,7 @@ async function served<Result>(listener: RequestListener, use: (url: string) => P
 }
 
 function configCheck(flag: string): number | null {
-  const argv = ['--import', 'tsx', pathOf('../../../src/main.ts'), '--config.check', flag]
+  const argv = [pathOf('../../../src/main.ts'), '--config.check', flag]
   return spawnSync(process.execPath, argv, { env: {} }).status
 }
 

@@ -54,7 +54,7 @@ const tagged = (tag: string, entries: Entries): Entries => entries.map((entry) =
 export async function surface(released: Entries): Promise<ReadonlySet<string>> {
   const candidates = (tag: string): Entries =>
     released.filter((entry) => entry.startsWith(`${tag} `)).map((entry) => entry.slice(tag.length + 1))
-  const compiled = new Compiled(pathOf('../../../src/main.ts'), pathOf('json-types.ts'))
+  using compiled = new Compiled(pathOf('../../../src/main.ts'), pathOf('json-types.ts'))
   const entries = [
     ...tagged('flag', flags(candidates('flag'))),
     ...tagged('env', [...optionVariables(), ...compiled.namedVariables()]),

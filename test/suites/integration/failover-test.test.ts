@@ -6,7 +6,7 @@ const deadlineMs = 1_200_000
 
 describe.runIf(hasNamespaces)('failover-test beside an independent producer', () => {
   it.each(['zookeeper', 'kraft'])('measures a stop, a kill and a cut with %s', { timeout: deadlineMs }, (mode) => {
-    const argv = ['--import', 'tsx', 'testbed/drills/failover-test.ts', mode]
+    const argv = ['testbed/drills/failover-test.ts', mode]
     const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', timeout: deadlineMs })
     expect(status, `${stderr}\n${stdout}`).toBe(0)
   })

@@ -1,6 +1,6 @@
 /**
  * Installs the program outside the checkout, and runs the exporter and every subcommand against a real cluster. By
- * default it installs the tarball with this machine's npm. `npm run suite -- installs` tries every method with npm 10 and 12,
+ * default it installs the tarball with this machine's npm. `npm run suite -- installs` tries every method with npm 11 and 12,
  * and takes the git URL from the last commit.
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process'
@@ -34,17 +34,16 @@ const methods = {
   'a packed git URL': { bin: 'bin', commands: () => [['pack', '--allow-git=all', gitUrl()], installGlobally] },
   'a git dependency': { bin: 'node_modules/.bin', commands: () => [['install', '--allow-git=all', gitUrl()]] },
 }
-/** npm 12 needs a newer Node than the oldest that the exporter supports. */
 const toolchains = {
   "this machine's npm": [],
-  'npm 10': ['npm@10'],
-  'npm 12': ['npm@12', `node-${process.platform}-${process.arch}@24`],
+  'npm 11': ['npm@11'],
+  'npm 12': ['npm@12'],
 }
 type Install = readonly [keyof typeof methods, keyof typeof toolchains]
 const installs: readonly Install[] =
   process.env['INSTALLS'] === 'all'
     ? (Object.keys(methods) as Install[0][]).flatMap((method): Install[] => [
-        [method, 'npm 10'],
+        [method, 'npm 11'],
         [method, 'npm 12'],
       ])
     : [['the tarball', "this machine's npm"]]

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import { parseJaas } from '../../../src/config/command-config/jaas.ts'
 import { parseProperties } from '../../../src/config/command-config/java-properties.ts'
@@ -47,7 +47,7 @@ async function expectAsJava(kind: string, texts: readonly string[], ours: (text:
 it('reads random properties files as Java does', async () => {
   const pieces = [...'abtnu0ä=:#! \t\f\\\\\n\n\r'.split(''), '\r\n', '\\\n', '\\u00e4', '\\u20AC']
   // Java makes a property without a name of a lone backslash at the very end of a file. No setting depends on that.
-  const texts = fc.sample(joined(pieces, 30), seeded).map((text) => `${text}\n\n`)
+  const texts = (await fc.sample(joined(pieces, 30), seeded)).map((text) => `${text}\n\n`)
   await expectAsJava('properties', texts, (text) => {
     const parsed = parseProperties(text)
     return printed(isInvalid(parsed) ? undefined : new Map(parsed.map(({ key, value }) => [key, value])))
@@ -58,9 +58,9 @@ it('reads random JAAS lines as Kafka does', async () => {
   const quote = fc.constantFrom('"', "'")
   const password = joined([...'abnt017 ;=/*$ä"\'\\\\'.split(''), '\\"', "\\'"], 8)
   const blank = fc.constantFrom(' ', '\t', '\n', ' /* a */ ', ' // a\n')
-  const texts = fc
-    .sample(fc.tuple(quote, password, blank), seeded)
-    .map(([q, value, b]) => `a.B required${b}user = u-1_$.x${b}password=${q}${value}${q}${b};`)
+  const texts = (await fc.sample(fc.tuple(quote, password, blank), seeded)).map(
+    ([q, value, b]) => `a.B required${b}user = u-1_$.x${b}password=${q}${value}${q}${b};`,
+  )
   await expectAsJava('jaas', texts, (text) => {
     const parsed = parseJaas(text)
     return printed(isInvalid(parsed) ? undefined : parsed.options)

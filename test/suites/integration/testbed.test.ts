@@ -75,7 +75,7 @@ test('destroy leaves nothing behind, and the next start cleans up after a crash'
     const cluster = await startCluster({ kafka: '3.9.1', nodes: 1 })
     console.log(JSON.stringify({ directory: cluster.directory, pids: ['zk1', 'kafka1'].map((unit) => cluster.pidOf(unit)) }))
     setInterval(() => undefined, 1000)`
-  const owner = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
+  const owner = spawn(process.execPath, ['--input-type=module', '-e', script], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   let output = ''

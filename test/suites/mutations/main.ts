@@ -8,7 +8,6 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { optimizeLater } from '../../../testbed/helpers/v8-flags.ts'
 import { bundle } from '../../../testbed/simulator/bundle.ts'
 import { advicePlants, pacePlants, reportPlants, stopPlants, triggerPlants, type Plant } from './plants.ts'
 
@@ -56,7 +55,7 @@ const stories: Judge = {
   async run(copy) {
     const main = join(copy, 'simulator.mjs')
     await bundle(join(copy, 'test/suites/mutations/first-violation.ts'), main)
-    const found = execFileSync(process.execPath, ['--max-semi-space-size=64', ...optimizeLater, main], {
+    const found = execFileSync(process.execPath, ['--max-semi-space-size=64', main], {
       encoding: 'utf8',
       timeout,
     })

@@ -4,10 +4,8 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { setFlagsFromString } from 'node:v8'
 import { compileFunction } from 'node:vm'
 import { build } from 'esbuild'
-import { optimizeLater } from '../../../testbed/helpers/v8-flags.ts'
 import type { StartExporter } from './exporter.ts'
 
 export const thisCheckout = fileURLToPath(new URL('../../..', import.meta.url))
@@ -22,7 +20,7 @@ export async function bundleProduct(checkout: string, directory: string): Promis
     bundle: true,
     format: 'cjs',
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     nodePaths: [join(thisCheckout, 'node_modules')],
     external: ['kerberos', '@aws-sdk/credential-provider-node'],
     define: { 'import.meta.url': JSON.stringify(import.meta.url) },
@@ -35,9 +33,8 @@ export async function bundleProduct(checkout: string, directory: string): Promis
   return outfile
 }
 
-/** Compiles the bundle here, because tsx would transform a file that is imported, and so shift its coverage. */
+/** Compiles the bundle here, so that it loads its external packages from this checkout. */
 export function loadProduct(bundle: string): StartExporter {
-  for (const flag of optimizeLater) setFlagsFromString(flag)
   const loaded = { exports: {} }
   const run = compileFunction(readFileSync(bundle, 'utf8'), ['module', 'require'], { filename: bundle })
   Reflect.apply(run, undefined, [loaded, createRequire(import.meta.url)])

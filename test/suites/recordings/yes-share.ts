@@ -2,7 +2,7 @@
  * Prints for what share of the time may-stop says yes in the recordings' expected outputs. A recording has no truth about
  * a stop that did not happen, so all questions count.
  *
- *   node --import tsx test/suites/recordings/yes-share.ts [COMMIT]
+ *   node test/suites/recordings/yes-share.ts [COMMIT]
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

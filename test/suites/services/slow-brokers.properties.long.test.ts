@@ -2,7 +2,7 @@
  * The exporter must be able to read any cluster that Kafka's clients can read. A slow cluster is never reported as
  * down, and never as OK for long.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { ReceivedRequest } from '../../../testbed/fake-kafka/broker.ts'
 import { requestedTopicCount } from '../../../testbed/fake-kafka/protocol/requests.ts'
@@ -52,7 +52,7 @@ const everyRequest = { brokers: [1, 2, 3], kind: 'every', shares: [100] }
 const stories = [
   { ...everyRequest, mode: 'kraft' as const, tenths: 25, isFromStart: false },
   { ...everyRequest, mode: 'zookeeper' as const, tenths: 200, isFromStart: true },
-  ...fc.sample(overload, runs(6)),
+  ...(await fc.sample(overload, runs(6))),
 ]
 
 it.each(stories)('reads a slow cluster: %j', async (story) => {

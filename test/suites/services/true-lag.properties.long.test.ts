@@ -2,7 +2,7 @@
  * Beside slow brokers, an exported lag is right, or it is an earlier lag with its age. The oracle is the mock's true
  * lag, in records and in seconds.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { recordsPerSecond } from '../../../testbed/fake-kafka/services/mock.ts'
 import { runs } from '../../support/property-runs.ts'
@@ -98,7 +98,7 @@ async function slowedDown({ slow, delayed, seconds, mode }: Story, limitSeconds:
   }
 }
 
-it.each([...everyKind, ...fc.sample(randomStory, runs(3))])(
+it.each([...everyKind, ...(await fc.sample(randomStory, runs(3)))])(
   'follows the true lag, and its alert fires and resolves: %j',
   async (story) => {
     const blurSeconds = Math.ceil(roles[story.slow].blur * story.seconds)

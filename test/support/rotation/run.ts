@@ -99,7 +99,7 @@ class Child {
 
   constructor(script: string, args: readonly string[]) {
     const path = join(import.meta.dirname, `${script}.ts`)
-    this.#process = spawn(process.execPath, ['--import', 'tsx', path, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
+    this.#process = spawn(process.execPath, [path, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
     this.#process.stdout?.on('data', (chunk: Buffer) => (this.out += chunk.toString()))
     this.#process.stderr?.on('data', (chunk: Buffer) => (this.err += chunk.toString()))
     this.#ended = once(this.#process, 'close')

@@ -19,7 +19,7 @@ async function withoutProc(code: string): Promise<{ readonly output: string; rea
     const { hasExited, identify, killNow, parentOf } = await import(${JSON.stringify(IDENTITY)})
     const server = ${server.pid}
     ${code}`
-  const output = await runOrThrow(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', program], 60_000)
+  const output = await runOrThrow(process.execPath, ['--input-type=module', '-e', program], 60_000)
   return { output: output.trim(), isServerAlive: isAlive(server.pid ?? 0) }
 }
 

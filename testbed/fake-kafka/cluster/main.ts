@@ -7,7 +7,7 @@ import { run } from './commands.ts'
 const help = `A fake Kafka cluster on 127.0.0.1. It serves ApiVersions, Metadata, ListOffsets, DescribeConfigs, ListPartitionReassignments
 and consumer group offsets for any number of partitions. Nothing can be produced or consumed.
 
-  node --import tsx testbed/fake-kafka/cluster/main.ts [--brokers N] [--partitions N] [--topic-partitions N] [--replicas N]
+  node testbed/fake-kafka/cluster/main.ts [--brokers N] [--partitions N] [--topic-partitions N] [--replicas N]
       [--versions 2.6|3.9] [--mode zookeeper|kraft] [--order stable|changing] [--port N] [--groups N] [--group-commits N]
       [--clusters N]
 

@@ -23,7 +23,7 @@ export interface RunningFake {
 /** Takes the flags that `main.ts --help` lists. Rejects if the process exits before it is ready. */
 export async function startFakeCluster(flags: Readonly<Record<string, string | number>>): Promise<RunningFake> {
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
-  const child = spawn(process.execPath, ['--import', 'tsx', main, ...args], { stdio: ['pipe', 'pipe', 'inherit'] })
+  const child = spawn(process.execPath, [main, ...args], { stdio: ['pipe', 'pipe', 'inherit'] })
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   const exited = once(child, 'exit')
   const answer = async (what: string): Promise<Readonly<Record<string, unknown>>> => {

@@ -20,7 +20,7 @@ const offline = rest.find((flag) => /^--offline(=\d+)?$/.test(flag))
 const mock = await ServiceMock.start(service)
 if (offline !== undefined) setTimeout(() => mock.takePartitionOffline(), Number(offline.split('=')[1] ?? 0) * 1_000)
 
-const preload = ['--import', 'tsx', '--import', new URL('loopback.ts', import.meta.url).href]
+const preload = ['--import', new URL('loopback.ts', import.meta.url).href]
 const flags = [...rest.filter((flag) => flag !== offline), `--kafka.server=${mock.bootstrap}`]
 const exporter = spawn(process.execPath, [...preload, 'dist/main.js', ...flags], { stdio: 'inherit' })
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => exporter.kill(signal))

@@ -1,5 +1,4 @@
 /** Compares all messages of one route with what was done to the cluster, and with what was true. */
-import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import type { Unit } from '../../types.ts'
 import { nameOf } from '../alerts.ts'
 import { holds, isQuorumLost, isRepair, momentOf, momentsBetween, type Facts } from './facts.ts'
@@ -272,7 +271,7 @@ function newEndsIn(message: Message, messages: readonly Message[]): readonly Lab
 
 /** Judges all messages of one route. `page` is the URL of the exporter's page. */
 export function judge(messages: readonly Message[], facts: Facts, route: Route, page: string): readonly Finding[] {
-  const byReceiver = groupBy(messages, ({ receiver }) => receiver)
+  const byReceiver = Map.groupBy(messages, ({ receiver }) => receiver)
   const isDirect = route === 'webhook'
   const ofAlerts = [
     ...messages.flatMap((message) => [...untrueStatements(message, newEndsIn(message, messages), facts)]),

@@ -1,5 +1,4 @@
 /** Prints each receiver's messages between the acts of the story, with the findings under them. */
-import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import type { Facts } from './facts.ts'
 import { withOutdatedOrders } from './judge.ts'
 import type { Finding } from './message-checks.ts'
@@ -44,7 +43,7 @@ export function transcriptOf(messages: readonly Message[], facts: Facts, finding
     ...facts.acts.map((played) => ({ at: played.doneAt, lines: [playedText(played)] })),
     { at: facts.recoveredAt, lines: ['> all replicas are in sync'] },
   ]
-  const sections = [...groupBy(messages, ({ receiver }) => receiver)].map(([receiver, own]) => {
+  const sections = [...Map.groupBy(messages, ({ receiver }) => receiver)].map(([receiver, own]) => {
     const openings = openingsOf(own)
     const outdated = withOutdatedOrders(own, facts)
     const entries = own.map((message) => ({
@@ -67,7 +66,7 @@ export function transcriptOf(messages: readonly Message[], facts: Facts, finding
 }
 
 export function resultOf(messages: readonly Message[], facts: Facts, findings: readonly Finding[]): string {
-  const counts = [...groupBy(findings, ({ check }) => check)].map(([check, own]) => `${check} ${own.length}`)
+  const counts = [...Map.groupBy(findings, ({ check }) => check)].map(([check, own]) => `${check} ${own.length}`)
   const verdict = findings.length === 0 ? 'right' : `WRONG (${counts.join(', ')})`
   const pages = openingsOf(messages)
   const words = pages.length === 0 ? '' : ` (words: ${pages.map(wordsOf).join(', ')})`

@@ -1,6 +1,5 @@
 /** Two brokers as one exporter sees them: responses for its source `groups`, and the facts of its other sources. */
 import { apiKeys, errorCodes, type ApiName, type ApiVersions } from '../../../src/collect/kafka/api.ts'
-import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import { offsetsTopic } from '../../../src/model/facts/groups.ts'
 import type { Instant } from '../../../src/model/time/instant.ts'
 import type { Facts } from '../../../src/model/sources.ts'
@@ -61,7 +60,7 @@ export class Brokers {
     this.now = second
     for (const world of this.running) world.advanceTo(second)
     const logs = this.#worlds.flatMap((world) => world.logs)
-    this.#logs = groupBy(logs, ({ topic }) => topic)
+    this.#logs = Map.groupBy(logs, ({ topic }) => topic)
   }
 
   /** The disturbance that hides the groups now. */
@@ -166,7 +165,7 @@ export class Brokers {
 }
 
 function byTopic<Item extends { readonly topic: string }, Out>(items: readonly Item[], map: (item: Item) => Out) {
-  return [...groupBy(items, ({ topic }) => topic)].map(([topic, ofTopic]) => [topic, ofTopic.map(map)] as const)
+  return [...Map.groupBy(items, ({ topic }) => topic)].map(([topic, ofTopic]) => [topic, ofTopic.map(map)] as const)
 }
 
 const typeOf = ({ type }: Pick<Group, 'type'>) => (type === 'assign' ? 'classic' : type)

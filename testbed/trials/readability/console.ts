@@ -22,7 +22,7 @@ export async function openConsole(
   const path = join(mkdtempSync(join(cluster.directory, 'console-')), 'socket')
   const relay = await Exporter.launch([join(import.meta.dirname, 'console-relay.ts'), path, String(nodePort)], {
     name: `the console of node ${node}`,
-    command: [...onNode(cluster, node), process.execPath, '--import', 'tsx'],
+    command: [...onNode(cluster, node), process.execPath],
     hasListenFlag: false,
     ledger: cluster.directory,
   })

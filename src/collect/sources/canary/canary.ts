@@ -11,7 +11,6 @@ import {
   type Canary,
   type CanaryBroker,
 } from '../../../model/facts/canary.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { listOf } from '../../../model/helpers/int-lists.ts'
 import { advertisersOf, probeResponsesOf } from '../../../model/facts/liveness.ts'
 import { misroutedBrokers } from '../../../model/facts/misrouting.ts'
@@ -131,7 +130,7 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
     }))
     const answering = new Map(answeringBrokers(view).map((broker) => [broker.id, broker]))
     const misrouted = misroutedBrokers(view.knownBrokers, view.liveness?.value, view.service)
-    const byLeader = groupBy(all, ({ leader }) => leader)
+    const byLeader = Map.groupBy(all, ({ leader }) => leader)
     const tasks = new Map<number, Task>()
     const isElecting = this.setup.clock().mono - this.#added.at < firstElectionMs
     for (const { row, partition } of byLeader.get(noLeader) ?? []) {

@@ -11,7 +11,6 @@ import { describeShareGroupOffsetsCall } from '../../kafka/describe-share-group-
 import { listGroupsCall, type ListedGroup } from '../../kafka/list-groups.ts'
 import { canFetchMany, offsetFetchCall } from '../../kafka/offset-fetch.ts'
 import type { Pool } from '../../kafka/pool.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { membersJsonOf, type Group, type GroupType } from '../../../model/facts/groups.ts'
 import { clockStepMs, type Instant } from '../../../model/time/instant.ts'
 import { failed, success, type Result } from '../../../model/helpers/result.ts'
@@ -436,9 +435,9 @@ export class Coordinator {
     const [dormantIndex, dormantBatch] = batchOf(dormant, this.#polls++)
     const others = first.size < maxDescribedPerPoll ? batch.filter((group) => !first.has(group)) : []
     const requests = [
-      ...groupBy(first, ({ type }): string => type),
-      ...groupBy(others, ({ type }) => `${type} ${batchIndex}`),
-      ...groupBy(dormantBatch, ({ type }) => `${type} dormant ${dormantIndex}`),
+      ...Map.groupBy(first, ({ type }): string => type),
+      ...Map.groupBy(others, ({ type }) => `${type} ${batchIndex}`),
+      ...Map.groupBy(dormantBatch, ({ type }) => `${type} dormant ${dormantIndex}`),
     ]
     await Promise.all(
       requests.map(async ([key, groups]) => {

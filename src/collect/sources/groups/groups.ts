@@ -6,7 +6,6 @@
  * While other brokers are prompt, a poll rarely waits for a slow one. A slow coordinator is read in the background
  * (coordinator-polls.ts), and so is a slow leader (slow-leaders.ts).
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { coordinatorsIn, offsetsTopic, type GroupLayout, type Groups } from '../../../model/facts/groups.ts'
 import { shareStateTopic } from '../../../model/facts/coordinators.ts'
 import { expectedGroups } from '../../../model/settings/limit-matching.ts'
@@ -78,7 +77,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     if (this.#layout === undefined) this.#inheritGroups(view.groups?.value)
     const named = this.#namedGroups(view).filter((id) => leaderOf(id) !== undefined)
     const sought = new Set(named.filter((id) => !this.#knownGroups.has(id) && this.#absent.get(id) !== leaderOf(id)))
-    const expected = groupBy([...this.#knownGroups, ...sought], leaderOf)
+    const expected = Map.groupBy([...this.#knownGroups, ...sought], leaderOf)
     const coordinators = brokers.map((broker) => this.#coordinatorAt(broker))
     const startedAt = this.#layout === undefined ? undefined : this.setup.clock().wall
     // Keep unlisted groups only on a service with a single broker. With several brokers, a group that is no longer
@@ -192,7 +191,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     leaderOf: (group: string) => number | undefined,
   ): void {
     const absent = new Map<string, number>()
-    const byLeader = groupBy(ids, leaderOf)
+    const byLeader = Map.groupBy(ids, leaderOf)
     for (const { broker, deleted } of complete) {
       for (const id of byLeader.get(broker.id) ?? [])
         if (this.#absent.get(id) === broker.id || deleted.includes(id)) absent.set(id, broker.id)

@@ -1,5 +1,4 @@
 /** Batches and limits the ListOffsets requests by time (time-index.ts), because each makes a broker read its disk. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Layout, Partitions } from '../../../model/facts/topology.ts'
 import { wallOf, type Clock } from '../../../model/time/instant.ts'
 import { listOffsetsCall, newestTimestamp, type Position, type Times } from '../../kafka/list-offsets.ts'
@@ -97,7 +96,7 @@ export class TimeLookups {
     // Put the partitions that failed last at the end. A failure ends a leader's requests for this poll, so they would
     // otherwise keep the others from being searched.
     const retryAt = ({ index }: PositionWithoutAge): number => this.#failures.get(index)?.retryAt ?? 0
-    const byLeader = groupBy(
+    const byLeader = Map.groupBy(
       positions.toSorted((a, b) => retryAt(a) - retryAt(b)),
       ({ leader }) => leader,
     )

@@ -1,5 +1,4 @@
 /** The shared input from which all incidents of one analysis are built. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { CitedLine } from '../../../model/records/incident.ts'
 import type { LogFileFacts, TimedEvent } from '../parsed-logs.ts'
 import type { ProofLine, Timeline } from '../timeline/types.ts'
@@ -63,7 +62,7 @@ export function hasAllBrokerLogs(
   { timeline: { brokers, files }, isInputComplete }: Context,
   { from, until = from, failovers }: Pick<IncidentParts, 'from' | 'until'> & Pick<Timeline, 'failovers'>,
 ): boolean {
-  const serverLogs = groupBy(
+  const serverLogs = Map.groupBy(
     files.filter(({ hasInfo, logsConnections }) => hasInfo && logsConnections),
     ({ node }) => node,
   )

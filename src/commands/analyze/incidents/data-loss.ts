@@ -1,5 +1,4 @@
 /** Says whether an incident lost committed records, as far as the logs show it. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Event, IncidentDataLoss } from '../../../model/records/incident.ts'
 import { list } from '../../../model/text/text.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
@@ -56,7 +55,7 @@ const maxEvidence = 5
 
 /** One event for each kind of line, because every controller and replica repeats it for every partition. */
 export function dataLossEventsOf(lines: readonly TimedEvent[], cite: Cite): Event[] {
-  return [...groupBy(lines, ({ event }) => riskyEvents[event] ?? truncationText)].map(([text, ofKind]) => {
+  return [...Map.groupBy(lines, ({ event }) => riskyEvents[event] ?? truncationText)].map(([text, ofKind]) => {
     const partitions = [...new Set(ofKind.flatMap(({ fields }) => fields.partition ?? []))]
     return {
       at: ofKind.reduce((first, { at }) => Math.min(first, at), Infinity),
@@ -68,7 +67,7 @@ export function dataLossEventsOf(lines: readonly TimedEvent[], cite: Cite): Even
 
 function truncationLossOf(truncations: readonly TimedEvent[]): IncidentDataLoss {
   const topicIn = ({ fields, facts }: TimedEvent): string => facts?.['topic'] ?? topicOf(fields.partition ?? '')
-  const topics = [...groupBy(truncations, topicIn)].map(([topic, lines]) => ({ topic, records: recordsIn(lines) }))
+  const topics = [...Map.groupBy(truncations, topicIn)].map(([topic, lines]) => ({ topic, records: recordsIn(lines) }))
   const isCounted = topics.every(({ records }) => records !== undefined)
   return {
     state: 'lost',

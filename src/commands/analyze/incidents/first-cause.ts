@@ -2,7 +2,6 @@
 import type { IncidentCause } from '../../../answers/incidents/cause-kinds.ts'
 import { degradedLabels } from '../../../answers/incidents/failure-text.ts'
 import { simultaneousWithinMs, type StoryFacts } from '../../../answers/incidents/story.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { truncateQuoting } from '../../../model/text/quote.ts'
 import { capitalize } from '../../../model/text/text.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
@@ -204,7 +203,7 @@ function failureCauses(failovers: readonly LoggedFailover[], brokers: readonly n
       isStartUnseen: failover.isFromFirstLine,
     })),
   )
-  return [...groupBy(failures, ({ verb }) => verb)].map(([verb, same]) => ({
+  return [...Map.groupBy(failures, ({ verb }) => verb)].map(([verb, same]) => ({
     kind: same[0] === undefined ? 'down' : traitsOf(same[0]).kind,
     at: Math.min(...same.map(({ from }) => from)),
     servers: same.map(({ process }) => ({
@@ -225,7 +224,7 @@ function verbOf(failure: ProcessFailure, { alone }: LoggedFailover): string {
 /** Sorts the causes by time. A cause that recurs, as in a crash loop, is listed once, with its count. */
 function joined(causes: IncidentCause[]): IncidentCause[] {
   return [
-    ...groupBy(
+    ...Map.groupBy(
       causes.sort((a, b) => a.at - b.at),
       ({ text }) => text,
     ).values(),

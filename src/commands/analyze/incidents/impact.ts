@@ -1,5 +1,4 @@
 /** Sums up the periods in which partitions were unavailable: by topic, and for the whole cluster. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TopicImpact } from '../../../model/records/incident.ts'
 import type { Unavailability } from '../timeline/types.ts'
 import type { Context } from './context.ts'
@@ -72,7 +71,7 @@ export function topicImpactsOf(
   periods: readonly Unavailability[],
   { logsEndAt, isInternal, cite }: Context,
 ): TopicImpact[] {
-  const impacts = [...groupBy(periods, ({ topic }) => topic)].flatMap(([topic, ofTopic]): TopicImpact | [] => {
+  const impacts = [...Map.groupBy(periods, ({ topic }) => topic)].flatMap(([topic, ofTopic]): TopicImpact | [] => {
     if (topic === undefined) return []
     const unwritable = spellsOf(ofTopic, logsEndAt)
     const offline = ofTopic.filter(({ isOffline }) => isOffline)

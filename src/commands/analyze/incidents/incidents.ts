@@ -1,7 +1,6 @@
 /** Builds the incidents of a timeline in the form that the running exporter records, so that one renderer shows both. */
 import { tellStory, type Consequence } from '../../../answers/incidents/story.ts'
 import { elapsedText } from '../../../model/text/elapsed.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Event, Incident, Span } from '../../../model/records/incident.ts'
 import { allOf, capitalize, count, list } from '../../../model/text/text.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
@@ -399,7 +398,7 @@ function rejectionsIn(lines: readonly TimedEvent[], { cite, isInternal }: Contex
   const [first] = rejections
   if (first === undefined) return undefined
   const writesIn = (some: readonly TimedEvent[]): number => some.reduce((sum, { repeats }) => sum + 1 + repeats, 0)
-  const topics = [...groupBy(rejections, ({ fields }) => topicOf(fields.partition ?? ''))]
+  const topics = [...Map.groupBy(rejections, ({ fields }) => topicOf(fields.partition ?? ''))]
     .sort(
       ([topicA, a], [topicB, b]) =>
         Number(isInternal(topicA)) - Number(isInternal(topicB)) || writesIn(b) - writesIn(a),

@@ -1,5 +1,4 @@
 /** Describes the servers of an incident: each failure with its cause and steps. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { CauseKind } from '../../../answers/incidents/cause-kinds.ts'
 import type { Event, ServerEpisode } from '../../../model/records/incident.ts'
 import { capitalize, list } from '../../../model/text/text.ts'
@@ -113,7 +112,7 @@ export function episodesOf(failover: LoggedFailover, context: Context): ServerEp
   const main = failures.find(({ process }) => process.role !== 'zookeeper') ?? failures[0]
   const zookeeper = failures.find(({ process }) => process.role === 'zookeeper') ?? main
   const phases = failover.phases.filter(({ name }) => !clusterPhases.has(name) && !quorumPhases.has(name))
-  const byFailure = groupBy(phases, ({ name }) => (name.includes('ZooKeeper') ? zookeeper : main))
+  const byFailure = Map.groupBy(phases, ({ name }) => (name.includes('ZooKeeper') ? zookeeper : main))
   const durations = keyDurationsText(failover)
   const lastAt = phases.reduce((last, { until }) => Math.max(last, until), failover.from)
   const summary = durations === '' ? [] : [{ at: lastAt, text: `In summary: ${durations}` }]
@@ -135,7 +134,7 @@ export function episodesOf(failover: LoggedFailover, context: Context): ServerEp
 
 /** `brokers 1 and 2 and ZooKeeper server 1` */
 export function failedServersText(failures: readonly ProcessFailure[], brokers: readonly number[]): string {
-  const byKind = groupBy(
+  const byKind = Map.groupBy(
     failures.filter(({ process }) => process.id !== undefined),
     ({ process }) => serverKindOf(process, brokers),
   )

@@ -1,5 +1,4 @@
 /** Builds the rows of the charts. Time for which the input has no log stays empty, which means unknown. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimelineRow, Segment } from '../../../model/records/incident.ts'
 import { count } from '../../../model/text/text.ts'
 import type { LogFileFacts } from '../parsed-logs.ts'
@@ -57,11 +56,11 @@ function serverRows(
   window: Window,
 ): TimelineRow[] {
   const logs = files.flatMap((file) => writersOf(file).map((process) => ({ process, file })))
-  const logsByName = groupBy(logs, ({ process }) => serverName(process, brokers))
+  const logsByName = Map.groupBy(logs, ({ process }) => serverName(process, brokers))
   const failures = failovers
     .filter(({ from, until = window.until }) => from <= window.until && until >= window.from)
     .flatMap(serverFailuresOf)
-  const failuresByName = groupBy(failures, ({ process }) => serverName(process, brokers))
+  const failuresByName = Map.groupBy(failures, ({ process }) => serverName(process, brokers))
   const names = [...new Set([...logsByName.keys(), ...failuresByName.keys()])]
   return names
     .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
@@ -132,7 +131,7 @@ function leadersRow(
 /** The part of the window in which the absence of a line means that partitions were available. */
 function partitionCoverageOf(context: Context, { until }: Window): Window | undefined {
   const { brokers, files, failovers, hasPartitions } = context.timeline
-  const serverLogs = groupBy(
+  const serverLogs = Map.groupBy(
     files.filter(({ logsConnections }) => logsConnections),
     ({ node }) => node,
   )

@@ -1,6 +1,5 @@
 /** Detects input that mixes several clusters, and assigns each file to its cluster for the error message. */
 import { basename, dirname } from 'node:path'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { fullList } from '../../../model/text/text.ts'
 import type { LogFileFacts, ParsedLogs } from '../parsed-logs.ts'
 import { withoutGz } from './copies.ts'
@@ -39,7 +38,7 @@ export function findMixedClusters({ files, events }: ParsedLogs): MixedClusters 
   for (const { fields, file } of events) {
     if (fields.session !== undefined && sessions.has(fields.session)) parts.join(file, `session ${fields.session}`)
   }
-  const named = groupBy(new Set(files.flatMap(({ clusters }) => clusters)), (id) => parts.rootOf(`cluster ${id}`))
+  const named = Map.groupBy(new Set(files.flatMap(({ clusters }) => clusters)), (id) => parts.rootOf(`cluster ${id}`))
   if (named.size < 2) return sameNodeTwice(files)
   const rootOf = (file: string): string => parts.rootOf(file)
   const known = files.map(({ file }) => file).filter((file) => named.has(rootOf(file)))
@@ -59,7 +58,7 @@ export function findMixedClusters({ files, events }: ParsedLogs): MixedClusters 
 
 /** Groups files by node id and by the result of `nameOf`. Skips files whose lines do not state the node id. */
 const ofOneLog = (files: readonly LogFileFacts[], nameOf: (file: string) => string): LogFileFacts[][] => [
-  ...groupBy(
+  ...Map.groupBy(
     files.filter(({ idFrom }) => idFrom === 'lines'),
     ({ file, node, myid, roles }) => [node, myid, roles, nameOf(file)].join(' '),
   ).values(),

@@ -6,7 +6,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { Readable, type Writable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import { extract } from 'tar-stream'
+import { extract, type Header } from 'tar-stream'
 import { fromBufferPromise, getFileNameLowLevel, openPromise } from 'yauzl'
 import { kindByName } from './files.ts'
 import { isZstd, unzstd } from './zstd.ts'
@@ -181,8 +181,13 @@ interface Entry {
   readonly content: () => AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
 }
 
+/** The library's types lack this option, and describe its streams as streamx's, which are compatible with Node's. */
+const extractTar = extract as unknown as (options: {
+  allowUnknownFormat: boolean
+}) => Writable & AsyncIterable<Readable & { readonly header: Header }>
+
 async function* tarEntries(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
-  const tar = through(bytes, extract({ allowUnknownFormat: true }))
+  const tar = through(bytes, extractTar({ allowUnknownFormat: true }))
   for await (const entry of tar) {
     if (entry.header.type === 'file') yield { name: entry.header.name, content: () => entry }
     entry.resume()

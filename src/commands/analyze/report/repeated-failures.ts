@@ -2,7 +2,6 @@
  * Selects and describes the failures that were logged repeatedly at INFO (input/quiet-failures.ts) and that no rule
  * recognizes.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { thousands } from '../../../model/text/text.ts'
 import type { InputReading } from '../input/record.ts'
 import type { ProofLine } from '../timeline/types.ts'
@@ -26,7 +25,7 @@ export function repeatedFailuresOf({ quietFailures, record }: InputReading): rea
   const lines = new Set(frequent.map(({ line }) => line))
   const known = new Set(record.events.flatMap(({ file, line }) => (lines.has(line) ? `${line} ${file}` : [])))
   const unknown = frequent.filter(({ file, line }) => !known.has(`${line} ${file}`))
-  return [...groupBy(unknown, ({ kind }) => kind).values()]
+  return [...Map.groupBy(unknown, ({ kind }) => kind).values()]
     .flatMap((same) => {
       const count = same.reduce((sum, failure) => sum + failure.count, 0)
       const meaning = `A failure was logged ${thousands(count)} times`

@@ -3,7 +3,6 @@
  * failed), the warnings and the notes.
  */
 import { dirname } from 'node:path'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { internalTopicsOf, type Cite } from '../incidents/context.ts'
 import { incidentsOf, type LogIncident, type TimeRange } from '../incidents/incidents.ts'
@@ -356,7 +355,7 @@ function readingNotesOf({ empty, copies }: InputReading): string[] {
 /** How zone abbreviations were interpreted, in `--time-zone` and in the logs. */
 function zoneWarnings({ options, reading }: AnalysisFindings): string[] {
   const used = options.timeZone ?? "this machine's zone"
-  const inLogs = [...groupBy(reading.ambiguousZones, ({ zone }) => zone)].map(([zone, files]) => {
+  const inLogs = [...Map.groupBy(reading.ambiguousZones, ({ zone }) => zone)].map(([zone, files]) => {
     const list = fileList(files.map(({ path }) => path))
     return `the timestamps in ${list} use the ambiguous zone ${zone}. They were read as ${used} and may be hours off: set --time-zone`
   })

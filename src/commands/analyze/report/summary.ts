@@ -1,5 +1,4 @@
 /** The summary with which a report begins. As text it fits one screen, however many incidents there are. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Incident } from '../../../model/records/incident.ts'
 import { truncateQuoting } from '../../../model/text/quote.ts'
 import { count } from '../../../model/text/text.ts'
@@ -17,7 +16,7 @@ const rowsOf = (lines: readonly string[]): number =>
 
 /** `outage: 2, maintenance: 1` */
 export const tallyText = ({ incidents }: AnalysisReport): string =>
-  [...groupBy(incidents, ({ incident }) => categoryNameOf(incident))]
+  [...Map.groupBy(incidents, ({ incident }) => categoryNameOf(incident))]
     .map(([name, { length }]) => `${name.toLowerCase()}: ${length}`)
     .join(', ')
 

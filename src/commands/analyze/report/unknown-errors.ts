@@ -3,7 +3,6 @@
  * recognized ones that are fatal or repeated.
  */
 import { isError, quoteText } from '../../../model/facts/log-errors.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { count, list } from '../../../model/text/text.ts'
 import type { CountedError } from '../input/unknown-errors.ts'
 import type { ProofLine } from '../timeline/types.ts'
@@ -55,7 +54,7 @@ export function errorGroupsOf(lines: readonly CountedError[]): ErrorGroups {
 }
 
 function listOf(heading: string, errors: readonly ListedError[]): ErrorList {
-  const groups = [...groupBy(errors, ({ kind, isOverflow }) => `${isOverflow} ${kind}`).values()]
+  const groups = [...Map.groupBy(errors, ({ kind, isOverflow }) => `${isOverflow} ${kind}`).values()]
     .flatMap(groupOf)
     .sort((a, b) => Number(b.level === 'fatal') - Number(a.level === 'fatal'))
     .slice(0, maxGroups)

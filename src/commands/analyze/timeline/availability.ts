@@ -2,7 +2,6 @@
  * Finds the periods in which a partition took no writes with acks=all. Kafka logs few of them as such, so most follow
  * from the partition's leader and ISR and from the brokers' downtime. Each rule below covers one cause.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import type { BrokerDown, BrokerDowntime } from './broker-downtime.ts'
 import { between, countUntil } from './by-time.ts'
@@ -68,12 +67,12 @@ export function availabilityOf(
   leadership: LoggedLeadership,
   { downtime, fetchStalls, directoryFailures }: Faults,
 ): LoggedAvailability {
-  const stallsByLeader = groupBy(
+  const stallsByLeader = Map.groupBy(
     fetchStalls.filter(({ hasLeaderLog }) => hasLeaderLog),
     ({ leader }): number | undefined => leader,
   )
-  const logged = groupBy(leadership.leaderless, ({ partition }) => partition)
-  const rejected = groupBy(events.filter(isRejectedWrite), ({ fields }) => fields.partition ?? '')
+  const logged = Map.groupBy(leadership.leaderless, ({ partition }) => partition)
+  const rejected = Map.groupBy(events.filter(isRejectedWrite), ({ fields }) => fields.partition ?? '')
   const unavailable: Unavailability[] = []
   const leaderless: LeaderlessTime[] = []
   const singleReplicas: SingleReplicaTime[] = []

@@ -1,5 +1,4 @@
 /** Works out when each broker served no clients, how long the cluster waited for it, and when all brokers were down. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
 import type { ProcessResolver } from './processes.ts'
 import { between } from './by-time.ts'
@@ -102,7 +101,7 @@ export function brokerDowntimeOf(outages: readonly ExplainedOutage[], context: C
     .filter(({ isConfirmed, cause }) => isConfirmed || cause.how !== 'unknown')
     .sort((a, b) => a.from - b.from)
   const byBroker = new Map<number, BrokerDown[]>()
-  for (const [id = -1, ofBroker] of groupBy(ofBrokers, ({ process }) => process.id)) {
+  for (const [id = -1, ofBroker] of Map.groupBy(ofBrokers, ({ process }) => process.id)) {
     const downs = ofBroker.map((outage, index): BrokerDown => {
       const isEndUnknown = hasOnlyTimedOut(outage)
       const latestEnd = endOf(outage, ofBroker[index + 1])

@@ -2,7 +2,6 @@
  * Decides whether a node's network worked at a given time. Any response from another machine shows that it did, even a
  * refused connection.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
 import type { ProcessResolver } from './processes.ts'
 import { between } from './by-time.ts'
@@ -34,7 +33,7 @@ const connectEvents: ReadonlySet<string> = new Set([
 ])
 
 export function connectivityOf(events: readonly TimedEvent[], processes: ProcessResolver): Connectivity {
-  const responses = groupBy(
+  const responses = Map.groupBy(
     events.filter((event) => connectEvents.has(event.event) && isResponse(event, processes)),
     (event) => processes.writerOf(event),
   )

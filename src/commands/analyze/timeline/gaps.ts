@@ -3,7 +3,6 @@
  * reach ZooKeeper.
  */
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
 import { hostOf, isSession, type ProcessResolver } from './processes.ts'
 import type { ExplainedOutage } from './causes.ts'
@@ -165,7 +164,7 @@ const relevantEvents: ReadonlySet<string> = new Set([
 /** The periods in which a broker with a session could not reach any ZooKeeper server, according to the broker's log. */
 export function zookeeperLossesOf({ events }: ParsedLogs, processes: ProcessResolver): ZookeeperLoss[] {
   const relevant = events.filter(({ event, component }) => component !== 'zookeeper' && relevantEvents.has(event))
-  const losses = [...groupBy(relevant, (event) => processes.writerOf(event))].flatMap(([id, ofBroker]) =>
+  const losses = [...Map.groupBy(relevant, (event) => processes.writerOf(event))].flatMap(([id, ofBroker]) =>
     id === undefined ? [] : lossesOfBroker(id, ofBroker),
   )
   return joined(

@@ -3,7 +3,6 @@
  * table `rules` has one entry per event.
  */
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { exporterSessionTimeoutMs } from '../../../model/facts/sessions.ts'
 import { hostOf, isSession, type ProcessResolver } from './processes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
@@ -232,7 +231,7 @@ function voidExpiriesIn(
   processes: ProcessResolver,
   states: MemberStates,
 ): ReadonlySet<TimedEvent> {
-  const ends = groupBy(
+  const ends = Map.groupBy(
     events.filter(({ event }) => sessionEnds.has(event)),
     ({ fields }) => fields.session,
   )

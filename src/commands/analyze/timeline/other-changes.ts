@@ -2,7 +2,6 @@
  * Finds the controller elections and ISR changes that are not a step of any failover. The log lines do not link these
  * changes to a failed server. But the changes may be late effects of a failure, or its only trace in the logs.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import type { LoggedIsrChange } from './leadership.ts'
 import { controllerText, isControllerElection, partitionsText } from './phases.ts'
@@ -35,7 +34,7 @@ export function otherChangesIn(
     .map((event): LoggedChange => ({ at: event.at, text: controllerText(event), proof: [event] }))
   for (const { side, step, verb } of directions) {
     const moves = isrs.flatMap((change) => (change.at < since ? [] : change[side].map((id) => ({ id, change }))))
-    for (const [id, ofBroker] of groupBy(moves, (move) => move.id)) {
+    for (const [id, ofBroker] of Map.groupBy(moves, (move) => move.id)) {
       const steps = stepsOf(
         step,
         failovers.filter(({ nodes }) => nodes.includes(id)),

@@ -1,5 +1,4 @@
 /** Reads a process's life cycle from its own log: when it was stopped, crashed, restarted or was paused. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, LogFileFacts, ParsedLogs, LogGap } from '../parsed-logs.ts'
 import type { ProcessResolver } from './processes.ts'
 import { firstLineEvents, isFailedStartLine, readyEvents, shutdownEvents, startEvents } from './lifecycle-events.ts'
@@ -93,7 +92,10 @@ const firstStartMs = 15_000
 export type OwnLogs = (process: LoggedProcess) => OwnLog | undefined
 
 export function ownLogsOf({ events }: ParsedLogs, processes: ProcessResolver): OwnLogs {
-  const byWriter = groupBy(events, (event) => `${event.component === 'zookeeper'} ${processes.writerOf(event) ?? ''}`)
+  const byWriter = Map.groupBy(
+    events,
+    (event) => `${event.component === 'zookeeper'} ${processes.writerOf(event) ?? ''}`,
+  )
   const known = new Map<string, OwnLog | undefined>()
   return (process) => {
     const key = `${process.role === 'zookeeper'} ${process.id ?? ''}`

@@ -2,7 +2,6 @@
  * Lists the steps of one failover in time order, each with its log lines. They run from the first symptom of the
  * failure until the broker rejoins the ISR.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { count, fullList } from '../../../model/text/text.ts'
 import { named } from '../wording.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
@@ -152,7 +151,7 @@ function addObservations({ group, ids, processes }: FailoverFacts, add: AddPhase
     accept: (observation: Observation) => boolean = () => true,
   ): void => {
     const matching = observations.filter((observation) => kinds.includes(observation.kind) && accept(observation))
-    const firsts = [...groupBy(matching, ({ process }) => loggedProcessKey(process)).values()].flatMap(
+    const firsts = [...Map.groupBy(matching, ({ process }) => loggedProcessKey(process)).values()].flatMap(
       ([observation]) => observation ?? [],
     )
     const processNames = firsts.map(({ process }) => loggedProcessName(process)).sort()
@@ -308,7 +307,7 @@ function isrChangesOf({ group, until, leadership }: FailoverFacts) {
 function rejoinsOf({ process: { id }, backAt }: ProcessOutage, isrs: readonly LoggedIsrChange[]): LoggedIsrChange[] {
   if (id === undefined || backAt === undefined) return []
   const joins = isrs.filter(({ at, joined }) => joined.includes(id) && at >= backAt - followMs)
-  return [...groupBy(joins, ({ partition }) => partition).values()]
+  return [...Map.groupBy(joins, ({ partition }) => partition).values()]
     .flatMap(([first]) => first ?? [])
     .filter(({ at, outSince }) => (outSince === undefined ? at <= backAt + returnMs : outSince <= backAt + followMs))
 }

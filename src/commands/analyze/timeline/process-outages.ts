@@ -4,7 +4,6 @@
  * The process's own log is the best evidence of when it exited and started. The other logs then add the details. If its
  * own log shows no downtime, only unambiguous lines in the other logs can prove that the process failed.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
 import { loggedProcessKey, type ProcessResolver } from './processes.ts'
 import type { Connectivity } from './connectivity.ts'
@@ -107,7 +106,7 @@ export function processOutagesOf(
     ownLogs,
   )
   const peersOf = peersIn(record, processes)
-  const outages = [...groupBy(observations, ({ process }) => loggedProcessKey(process)).values()]
+  const outages = [...Map.groupBy(observations, ({ process }) => loggedProcessKey(process)).values()]
     .flatMap((ofProcess) => outagesOfProcess(ofProcess, ownLogs, connectivity, endsAt))
     .filter((outage) => hadRunningPeer(outage, peersOf(outage.process), ownLogs))
   return mergedByServerId(outages.sort((a, b) => a.from - b.from))

@@ -1,5 +1,4 @@
 /** Identifies the processes in the logs: maps addresses, ZooKeeper sessions and files to broker and server ids. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, LogFileFacts, ParsedLogs } from '../parsed-logs.ts'
 import { between } from './by-time.ts'
 import type { LoggedProcess } from './types.ts'
@@ -116,8 +115,8 @@ export function processResolverOf(record: ParsedLogs): ProcessResolver {
       addServer(address, self)
     }
   }
-  const ofNode = groupBy(record.files, ({ node }) => node)
-  const ofServer = groupBy(record.files, ({ myid }) => myid)
+  const ofNode = Map.groupBy(record.files, ({ node }) => node)
+  const ofServer = Map.groupBy(record.files, ({ myid }) => myid)
   const knowsSessions = sessions.size > 0
   // The exporter's log states which broker held each session that ended.
   for (const [session, id] of heldPerExporter) sessions.set(session, id)

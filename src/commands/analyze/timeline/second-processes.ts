@@ -5,7 +5,6 @@
  */
 import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
 import { processResolverOf } from './processes.ts'
 import { between } from './by-time.ts'
@@ -71,7 +70,7 @@ export function withoutSecondProcesses(record: ParsedLogs): {
     )
   // Group by server and not by file. A new process may rotate the log, so the first process's lines can be in another
   // file.
-  const byServer = groupBy(events, (e) => `${e.component === 'zookeeper'} ${processes.writerOf(e) ?? e.file}`)
+  const byServer = Map.groupBy(events, (e) => `${e.component === 'zookeeper'} ${processes.writerOf(e) ?? e.file}`)
   const found = [...byServer.values()].flatMap((own) => secondProcessesIn(attemptsIn(own), wasRemoved))
   const dropped = new Set(found.flatMap(({ lines }) => lines))
   const failedStarts = found.filter(({ lines, error }) => lines.includes(error))

@@ -2,7 +2,6 @@
  * Predicts how many records an unclean leader election would lose. It compares the last leader's log end offset with
  * the offset at which each live replica diverges from that leader's log.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { listHas, listOf } from '../../../model/helpers/int-lists.ts'
 import { noLeader } from '../../../model/facts/topology.ts'
 import { hasCopiesAt } from '../../../model/facts/service.ts'
@@ -84,7 +83,7 @@ export function uncleanElections(
     brokers.get(id)?.state === 'up' && !listHas(partitions.offline, row, id)
   return (rows) => {
     const [first = 0, last = 0] = [rows[0], rows.at(-1)]
-    const byRow = groupBy(
+    const byRow = Map.groupBy(
       all.filter(({ row }) => row >= first && row <= last),
       ({ row }) => row,
     )

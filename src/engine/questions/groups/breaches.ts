@@ -2,7 +2,6 @@
  * Decides what the alerts on consumer groups rest on: which groups are over a limit or have lost records, and when they
  * have recovered.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
@@ -47,7 +46,7 @@ export const lagBreaches = memoize((situation: Situation): readonly Breach[] => 
 function blockageBreaches(situation: Situation, id: string): readonly Breach[] {
   const verdict = verdictOnGroup(situation, id)
   if (verdict === undefined) return []
-  return [...groupBy(blockagesOf(situation, verdict), ({ limit }) => limit)].flatMap(([limit, [blockage]]) => {
+  return [...Map.groupBy(blockagesOf(situation, verdict), ({ limit }) => limit)].flatMap(([limit, [blockage]]) => {
     if (blockage === undefined || !isBlockedTooLong(blockage.durationMs, limit)) return []
     if (verdict.topics.some((topic) => topic.isOverLimit && topic.limit === limit)) return []
     const begins = mayBeginAlert(verdict, limit, situation.at.mono)
@@ -87,10 +86,10 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
     }
     const isOfWholeGroup = ofGroup.kind === 'stalled' || ofGroup.kind === 'not_ready'
     const over = verdict.topics.filter((topic) => topic.isOverLimit).sort(worstTopicFirst)
-    for (const [limit, topics] of groupBy(over, (topic) => topic.limit))
+    for (const [limit, topics] of Map.groupBy(over, (topic) => topic.limit))
       lag.push(breach(limit, (isOfWholeGroup ? undefined : topics[0]?.diagnosis) ?? ofGroup, topics))
     if (over.length === 0 && expectedBy !== undefined && verdict.isMissing) lag.push(breach(expectedBy, ofGroup))
-    for (const [limit, [largest]] of groupBy(verdict.losses, (each) => each.limit))
+    for (const [limit, [largest]] of Map.groupBy(verdict.losses, (each) => each.limit))
       if (largest !== undefined && !limit.isIgnored) loss.push(breach(limit, largest))
   }
   return { lag, loss }

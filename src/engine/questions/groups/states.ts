@@ -1,5 +1,4 @@
 /** Judges all consumer groups. The page, the JSON, the series, `status` and the alerts read these verdicts. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { defaultGroupLimits, type GroupLimit, type GroupLimits } from '../../../model/settings/group-limits.ts'
 import type { Groups } from '../../../model/facts/groups.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -199,7 +198,7 @@ function worstFirst(groups: readonly GroupVerdict[]): readonly GroupVerdict[] {
   const byId = (a: GroupVerdict, b: GroupVerdict): number => (a.id < b.id ? -1 : 1)
   const byAge = (a: GroupVerdict, b: GroupVerdict): number => (b.lag.seconds ?? 0) - (a.lag.seconds ?? 0) || byId(a, b)
   // The groups of one level are nearly in the order of their ids already, which makes sorting them quick.
-  const byLevel = groupBy(groups, ({ level }) => level)
+  const byLevel = Map.groupBy(groups, ({ level }) => level)
   const sorted = groupLevels.map(
     (level) => byLevel.get(level)?.sort(level === 'critical' || level === 'warning' ? byAge : byId) ?? [],
   )

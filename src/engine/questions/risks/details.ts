@@ -1,6 +1,5 @@
 /** The particulars of some config risks, for the notes on the status page and for the fixes. */
 import type { CanaryOmissions } from '../../../model/facts/canary.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { BrokerServers } from '../../subjects/quorum/broker-servers.ts'
 import type { Situation } from '../../situation.ts'
 import { affectedBy } from './risks.ts'
@@ -22,7 +21,7 @@ export function differingMinIsr({ judgement }: Situation): readonly MinIsrDefaul
   const byBroker = [...(judgement.partitions?.minIsr.differing?.byBroker ?? [])].filter(([id]) =>
     judgement.brokers.has(id),
   )
-  const groups = groupBy(
+  const groups = Map.groupBy(
     byBroker.sort(([a], [b]) => a - b),
     ([, minIsr]) => minIsr,
   )
@@ -40,7 +39,7 @@ export interface ShortServerList extends Pick<BrokerServers, 'kind' | 'setting' 
 export function shortServerLists({ history, judgement }: Situation): readonly ShortServerList[] {
   if (!judgement.service.hasServerProperties) return []
   const short = history.quorums.brokerServers.filter(({ isRisk }) => isRisk)
-  return [...groupBy(short, ({ setting, servers }) => `${setting} ${servers.join()}`).values()].flatMap((group) => {
+  return [...Map.groupBy(short, ({ setting, servers }) => `${setting} ${servers.join()}`).values()].flatMap((group) => {
     const brokers = group.map(({ broker }) => broker)
     return group.slice(0, 1).map(({ kind, setting, servers }) => ({ kind, setting, servers, brokers }))
   })

@@ -1,5 +1,4 @@
 /** Answers which risks the cluster has, one entry for each kind of kinds.ts, and which risks could not be checked. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import type { ConfigRisk } from '../../subjects/risks/config-risks.ts'
@@ -49,7 +48,7 @@ export function affectedBy({ judgement: { risks } }: Situation, kind: RiskKind):
 }
 
 const byKind = memoize((risks: readonly ConfigRisk[]): ReadonlyMap<RiskKind, Affected> => {
-  const groups = [...groupBy(risks, ({ kind }) => kind)]
+  const groups = [...Map.groupBy(risks, ({ kind }) => kind)]
   const namesOf = (found: readonly ConfigRisk[]) =>
     found.flatMap(({ scope, name }) => (scope === 'cluster' ? [] : [name]))
   return new Map(groups.map(([kind, found]) => [kind, { names: namesOf(found) }]))

@@ -2,7 +2,6 @@
 import type { TargetState } from '../../../model/facts/liveness.ts'
 import { parseAddressText } from '../../../model/helpers/address.ts'
 import type { LogOrigin } from '../../../model/facts/logs.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Failure } from '../../../model/helpers/result.ts'
 import { brokerFailure, type Situation } from '../../situation.ts'
@@ -31,7 +30,7 @@ interface HostListener extends Named {
 /** The hosts on which several processes are unreachable, and nothing responds. A single process may only be paused. */
 export const unreachableHosts = memoize((situation: Situation): readonly UnreachableHost[] => {
   const all = listenersOf(situation)
-  return [...groupBy(all, ({ host }) => host.toLowerCase())].flatMap(([host, listeners]) => {
+  return [...Map.groupBy(all, ({ host }) => host.toLowerCase())].flatMap(([host, listeners]) => {
     if (!listeners.every(({ isUnreachable }) => isUnreachable) || isSharedAddress(listeners, all)) return []
     const sidecars = sidecarsOn(situation, host)
     if (!sidecars.every(({ failure }) => failure?.isSilent === true)) return []
@@ -95,7 +94,7 @@ export function isNoResponse(failure: Failure | undefined): boolean {
 
 /** An address that all servers of a kind share is probably that of a proxy or a load balancer. */
 function isSharedAddress(onHost: readonly HostListener[], all: readonly HostListener[]): boolean {
-  return [...groupBy(onHost, ({ kind }) => kind)].some(
+  return [...Map.groupBy(onHost, ({ kind }) => kind)].some(
     ([kind, { length }]) => length > 1 && length === all.filter((listener) => listener.kind === kind).length,
   )
 }

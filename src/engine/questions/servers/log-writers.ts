@@ -1,7 +1,6 @@
 /** Sorts the events and errors of the followed logs by the server that wrote them. A server may write several files. */
 import type { LogComponent, LogEvent } from '../../../model/facts/log-event.ts'
 import type { Logs } from '../../../model/facts/logs.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import { hostWarningsIn, type ErrorCandidate } from '../../subjects/repeated-errors.ts'
@@ -50,8 +49,8 @@ export const logWritersOf = memoize((logs: Logs): readonly LogWriter[] => {
     const id = idOf(origin)
     return id === undefined ? logOf(origin) : `${programOf(origin)} ${id} ${origin.host}`
   }
-  const eventsByWriter = groupBy(events, (event) => keyOf(originOf(event)))
-  return [...groupBy(errors, keyOf)].flatMap(([key, own]) => {
+  const eventsByWriter = Map.groupBy(events, (event) => keyOf(originOf(event)))
+  return [...Map.groupBy(errors, keyOf)].flatMap(([key, own]) => {
     const [first] = own
     if (first === undefined) return []
     const ownEvents = eventsByWriter.get(key) ?? []

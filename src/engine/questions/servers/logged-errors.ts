@@ -6,7 +6,6 @@
 import { firstLineOfFailedStart, lastLineOfFailedStart } from '../../../model/facts/exit-lines.ts'
 import { isError, maxPauseMs, type LoggedError } from '../../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { kraftVoters } from './controllers.ts'
@@ -54,7 +53,7 @@ export function shownErrors(situation: Situation): ShownErrors {
   const rankOf = ({ error, isSevere }: QuotedError): number => 2 * Number(isSevere) + Number(error.level === 'fatal')
   const worstFirst = (some: readonly QuotedError[]): readonly QuotedError[] =>
     some.toSorted((a, b) => rankOf(b) - rankOf(a) || b.error.lastAt - a.error.lastAt)
-  const ofFiles = [...groupBy(all, ({ error }) => error.file).values()]
+  const ofFiles = [...Map.groupBy(all, ({ error }) => error.file).values()]
   const chosen = worstFirst(ofFiles.flatMap((own) => worstFirst(own).slice(0, maxPerFile))).slice(0, maxShown)
   return { shown: all.filter((each) => chosen.includes(each)), more: all.length - chosen.length }
 }
@@ -78,7 +77,7 @@ function quotedErrors(situation: Situation): readonly QuotedError[] {
  * fatal line is preferred, because it says most.
  */
 function oncePerException(errors: readonly QuotedError[]): readonly QuotedError[] {
-  const alike = groupBy(errors, ({ error }) => error.rootCause ?? error.exception ?? error.message)
+  const alike = Map.groupBy(errors, ({ error }) => error.rootCause ?? error.exception ?? error.message)
   return [...alike.values()].flatMap((same) => same.find(({ error }) => error.level === 'fatal') ?? same.slice(0, 1))
 }
 
@@ -92,7 +91,7 @@ const attemptMs = 10_000
  * one.
  */
 function oncePerKind(errors: readonly QuotedError[]): readonly QuotedError[] {
-  const kinds = groupBy(errors, (each) => (each.reason === 'repeating' ? each.error.kind : each))
+  const kinds = Map.groupBy(errors, (each) => (each.reason === 'repeating' ? each.error.kind : each))
   return [...kinds.values()].flatMap(([first, ...rest]) => {
     if (first === undefined) return []
     return rest.length === 0 ? first : { ...first, otherFiles: rest.length }

@@ -1,6 +1,5 @@
 /** Lists the server processes that may have written a followed log, with the ids by which their logs name them. */
 import { parseAddressText } from '../../../model/helpers/address.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { FailedServer } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
@@ -53,7 +52,7 @@ export const allProcesses = memoize((situation: Judged) => [
 ])
 
 const processesByHost = memoize((situation: Judged) =>
-  groupBy(allProcesses(situation), ({ kind, id }) => {
+  Map.groupBy(allProcesses(situation), ({ kind, id }) => {
     const address = kind === 'broker' ? situation.judgement.brokers.get(Number(id))?.address : parseAddressText(id)
     return address?.host.toLowerCase()
   }),
@@ -89,11 +88,11 @@ export function mayLogOn(situation: Judged, server: Named, host: string | undefi
 const originsByServer = memoize((situation: Judged) => {
   const origins = situation.history.logs?.origins ?? []
   const placed = origins.flatMap(({ host }) => processesOn(situation, host).map((server) => ({ server, host })))
-  return groupBy(placed, ({ server }) => lifecycleKey(server))
+  return Map.groupBy(placed, ({ server }) => lifecycleKey(server))
 })
 
-const originsByHost = memoize((origins: readonly LogOrigin[]) => groupBy(origins, ({ host }) => host))
-const logsById = memoize((logs: readonly ServerLog[]) => groupBy(logs, ({ id }) => id))
+const originsByHost = memoize((origins: readonly LogOrigin[]) => Map.groupBy(origins, ({ host }) => host))
+const logsById = memoize((logs: readonly ServerLog[]) => Map.groupBy(logs, ({ id }) => id))
 
 export function isNamedBy(
   { id, isZookeeper, host }: Pick<ServerLog, 'id' | 'isZookeeper' | 'host'>,

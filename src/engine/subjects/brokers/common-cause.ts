@@ -2,7 +2,6 @@
  * Finds the brokers that bad replication links have in common. One bad link never names a broker, because the fault may
  * be at either end or in between.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 
 interface ReplicationLink {
   readonly follower: number
@@ -94,10 +93,10 @@ function unrefutedLinks(
   bad: readonly BadLink[],
   good: readonly GoodLink[],
 ): ReadonlyMap<number, readonly BadLink[]> {
-  const goodByBroker = groupBy(good, (link) => link[side])
+  const goodByBroker = Map.groupBy(good, (link) => link[side])
   const isRefuted = (id: number, since: number): boolean =>
     goodByBroker.get(id)?.some(({ copiedAfter }) => copiedAfter >= since) === true
-  return new Map([...groupBy(bad, (link) => link[side])].filter(([id, links]) => !isRefuted(id, earliest(links))))
+  return new Map([...Map.groupBy(bad, (link) => link[side])].filter(([id, links]) => !isRefuted(id, earliest(links))))
 }
 
 /**

@@ -3,7 +3,6 @@
  * reports over time. The last report of a dead broker is kept, because it may show why the broker exited.
  */
 import type { Disks, LogDir } from '../../../model/facts/disks.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { respondingAddresses } from '../../../model/facts/liveness.ts'
 import type { View } from '../../../model/view.ts'
@@ -115,8 +114,8 @@ function withReports(before: DiskHistory, { disks, knownBrokers }: View): DiskHi
   }
   const { value, at } = disks
   const brokers = new Map([...before.brokers].filter(([id]) => knownBrokers.has(id)))
-  const restoredOf = groupBy(before.restored ?? [], ({ broker }) => broker)
-  const contentsOf = groupBy(value.contents ?? [], ({ broker }) => broker)
+  const restoredOf = Map.groupBy(before.restored ?? [], ({ broker }) => broker)
+  const contentsOf = Map.groupBy(value.contents ?? [], ({ broker }) => broker)
   for (const [id, directories] of value.brokers) {
     const known = new Map(before.brokers.get(id)?.directories.map((directory) => [directory.newest.path, directory]))
     const next = directories.slice(0, maxDirectories).map((directory) => {

@@ -6,7 +6,6 @@
  */
 import { addressText } from '../../../model/helpers/address.ts'
 import { configuredSessionTimeoutMs, zookeeperReadAt } from '../../../model/facts/configs.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { probeResponsesOf, type KnownBrokers, type Liveness } from '../../../model/facts/liveness.ts'
@@ -311,7 +310,7 @@ const rowsWithoutFollowers = memoize(({ leader, isr, replicas }: Partitions, bro
     if (listLength(isr, row) === 1 && missing.every(isUp)) rows.push(row)
   })
   const unexplained = rows.filter((row) => missingIn(row).some((id) => !faulty.has(id)))
-  return groupBy(unexplained, (row) => leader[row])
+  return Map.groupBy(unexplained, (row) => leader[row])
 })
 
 /**

@@ -10,7 +10,6 @@ import {
   type Truncation,
   type UncleanElection,
 } from '../../../model/records/data-loss.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Layout, Partitions } from '../../../model/facts/topology.ts'
 import type { Checked } from './truncation.ts'
 
@@ -30,7 +29,7 @@ export function withChecked(before: DataLoss, checked: Checked, at: number): Dat
   if (checked.truncated.length === 0) {
     return incompleteCheck === before.incompleteCheck ? before : { ...before, incompleteCheck }
   }
-  const found = [...groupBy(checked.truncated, ({ row }) => topicAt(layout, row))].map(
+  const found = [...Map.groupBy(checked.truncated, ({ row }) => topicAt(layout, row))].map(
     ([topic, affected]): Truncation => {
       return {
         at,
@@ -71,7 +70,7 @@ export function withUncleanElections(
   at: number,
 ): DataLoss {
   if (rows.length === 0) return before
-  const found = [...groupBy(rows, (row) => topicAt(layout, row))].map(([topic, affected]): UncleanElection => {
+  const found = [...Map.groupBy(rows, (row) => topicAt(layout, row))].map(([topic, affected]): UncleanElection => {
     const partitions = affected.slice(0, maxListedPartitions).map((row) => {
       return { partition: layout.partition[row] ?? -1, leader: leader[row] ?? -1 }
     })

@@ -2,7 +2,6 @@
  * Applies progress.ts to each row of a poll, stores the new commit histories, and sums up what each group has done in
  * each topic.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Commits } from '../../../model/facts/groups.ts'
 import type { BlockedPartition } from '../../../model/facts/transactions.ts'
 import { uncertainRows } from './aborted.ts'
@@ -91,7 +90,7 @@ export class CommitTracker {
       intervalMs: 0,
       skips: [],
     }
-    const pending = before.jumps.length === 0 ? undefined : groupBy(before.jumps, (jump) => jump.partition)
+    const pending = before.jumps.length === 0 ? undefined : Map.groupBy(before.jumps, (jump) => jump.partition)
     for (let row = firstRow, earlier = before.firstRow; row < endRow; row++) {
       const partition = partitions.partition[partitionOf[row] ?? -1] ?? -1
       while (earlier < before.endRow && partitionAt(before.pasts, earlier) < partition) earlier++

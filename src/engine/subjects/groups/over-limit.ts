@@ -1,5 +1,4 @@
 /** Decides which of a group's topics are over their limit. history.ts and verdict.ts both use it. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { TopicTotals } from './lag-totals.ts'
 import { expectsTopic } from '../../../model/settings/limit-matching.ts'
@@ -51,7 +50,10 @@ type Draft = { -readonly [Key in keyof TopicMeasure]: TopicMeasure[Key] } & { di
 export function measureTopics(topics: readonly TopicUsage[], facts: LimitFacts): readonly Draft[] {
   const measures = topics.map((usage) => measureAge(usage, facts))
   if (!measures.some(countsRecords)) return measures
-  for (const [{ maxRecords = Infinity }, ofLimit] of groupBy(measures.filter(countsRecords), ({ limit }) => limit)) {
+  for (const [{ maxRecords = Infinity }, ofLimit] of Map.groupBy(
+    measures.filter(countsRecords),
+    ({ limit }) => limit,
+  )) {
     const sum = (value: (topic: Draft) => number): number => ofLimit.reduce((total, topic) => total + value(topic), 0)
     // Only a lower bound starts an alert, and only an upper bound resolves one.
     const atLeast = ({ records, totals }: Draft): number => records - totals.overcount

@@ -2,7 +2,6 @@
  * Judges one consumer group. Its diagnosis is the worst among those of the group itself (`rules`), of its partitions,
  * and of its lost records.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { isRebalancingOrNotReady, readsTopics, type Group } from '../../../model/facts/groups.ts'
 import { activityOf, diagnosisTraits, rankOf } from './diagnosis.ts'
@@ -281,7 +280,7 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
   const { writtenAt, committed } = judge.poll.commits
   const cursor = new Partition(judge, measure)
   const all = Array.from({ length: totals.endRow - totals.firstRow }, (_, i) => totals.firstRow + i)
-  const found = [...groupBy(all, (row) => cursor.at(row).kind)].flatMap(([kind, rows]): Diagnosis | [] => {
+  const found = [...Map.groupBy(all, (row) => cursor.at(row).kind)].flatMap(([kind, rows]): Diagnosis | [] => {
     if (kind === 'keeping_up' || (kind === 'unknown' && rows.every((row) => Number.isNaN(committed[row])))) return []
     // Only the grace period and an unknown age are named here. The rules for the whole group name the other reasons for
     // `unknown`.
@@ -315,7 +314,7 @@ function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowM
       ? { topic, partition: -1, records, isInferred, wasAtRetention: wasAnyAtRetention(rows) }
       : []
   })
-  return [...groupBy([...usage.skipped, ...ahead], ({ topic }) => topic)]
+  return [...Map.groupBy([...usage.skipped, ...ahead], ({ topic }) => topic)]
     .map(([topic, skips]): SkippedRecords => ({
       ...skips.reduce(sumOfSkips),
       kind: 'records_skipped',

@@ -4,7 +4,6 @@
  */
 import { mayBeFatalEvent, uncaughtException } from '../../../model/facts/exit-lines.ts'
 import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { exitEvidenceIn, startedEvents, startEvents, type ExitEvidence } from '../brokers/exit-causes.ts'
@@ -58,7 +57,7 @@ export function nextServerLogs(
     const writtenAt = known.get(lineKey(event))?.writtenAt ?? now.mono - ageOf(event, now, startedAt)
     return { event, writtenAt }
   })
-  const byWriter = groupBy(
+  const byWriter = Map.groupBy(
     lines,
     ({ event }) => `${event.component === 'zookeeper'} ${event.host} ${idOf(event) ?? event.file}`,
   )

@@ -2,7 +2,6 @@
  * Computes the condition of each direct alert (an alert that the exporter sends itself). The condition merges the
  * faults that belong to the alert and have its labels.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Stop } from '../../../model/records/turns.ts'
 import { alertingKinds, alertRules, type AlertingKind, type AlertSubject } from '../faults/alerts.ts'
 import { faultsOf, type Fault } from '../faults/faults.ts'
@@ -37,7 +36,7 @@ export function conditionsOf(
   open: readonly OpenAlert[] = [],
 ): readonly AlertCondition[] {
   const faults = faultsOf(situation, kinds, maintenance).filter(({ severity }) => severity !== 'note')
-  return [...groupBy(faults, ({ kind }) => faultKinds[kind].alert.name)].flatMap(([name, ofAlert]) => {
+  return [...Map.groupBy(faults, ({ kind }) => faultKinds[kind].alert.name)].flatMap(([name, ofAlert]) => {
     const ofName = open.filter((alert) => alert.name === name)
     // The groups whose alert has fired. A fault with `begins: false` only keeps these alerts firing. Pending alerts do
     // not count, because a consumer that briefly reads old records also causes one.
@@ -47,7 +46,7 @@ export function conditionsOf(
     const alerting = ofAlert.filter(
       ({ begins, subject }) => begins !== false || firedGroups.has(subject['consumergroup']),
     )
-    return [...groupBy(alerting, ({ subject }) => labelsKey(subject)).values()].map((parts) => {
+    return [...Map.groupBy(alerting, ({ subject }) => labelsKey(subject)).values()].map((parts) => {
       const labels = parts[0]?.subject ?? {}
       return {
         name,

@@ -2,7 +2,6 @@
  * Limits how many alerts of one name are sent directly, or get a text for Prometheus. The decisions for Prometheus have
  * no limit, so an alert beyond this one still fires there, with a fixed description.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { routingIn } from '../../../model/settings/routing.ts'
 import { alertRules, severityOf, type AlertSubject } from '../faults/alerts.ts'
 import { labelsKey } from './conditions.ts'
@@ -19,11 +18,11 @@ export function limited<Each extends AlertSubject>(
   alerts: readonly Each[],
   open: readonly AlertSubject[],
 ): readonly Each[] {
-  return [...groupBy(alerts, ({ name }) => name)].flatMap(([name, ofName]) => {
+  return [...Map.groupBy(alerts, ({ name }) => name)].flatMap(([name, ofName]) => {
     const { maxCount = Infinity } = alertRules[name]
     if (ofName.length <= maxCount) return ofName
     const openKeys = new Set(open.filter((alert) => alert.name === name).map(({ labels }) => labelsKey(labels)))
-    const byOpen = groupBy(ofName, ({ labels }) => openKeys.has(labelsKey(labels)))
+    const byOpen = Map.groupBy(ofName, ({ labels }) => openKeys.has(labelsKey(labels)))
     const counts = new Map<string, number>()
     const count = (key: string): number => {
       const next = (counts.get(key) ?? 0) + 1

@@ -1,5 +1,4 @@
 /** Finds the critical alerts that outlast their fault. An alert resolves only after its fault has stayed away for a while. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Watched } from '../../situation.ts'
 import { alertingKinds, alertRules, isAboutGroup } from '../faults/alerts.ts'
 import { faultKinds } from '../faults/kinds.ts'
@@ -21,7 +20,7 @@ export function pagesAmong(firing: readonly Firing[]): readonly Firing[] {
     const { severity, isAboutDataLoss, isRepairedByRestarts } = alertRules[name]
     return severity === 'critical' && isAboutDataLoss !== true && !isAboutGroup(name) && isRepairedByRestarts !== true
   })
-  return [...groupBy(pages, alertKeyOf)]
+  return [...Map.groupBy(pages, alertKeyOf)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, same]) => {
       const isInherited = same.some((page) => page.isInherited === true)

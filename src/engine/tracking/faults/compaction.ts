@@ -1,5 +1,4 @@
 /** Reports the replicas that are no longer compacted as faults. They grow without a known limit. */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { TopicConfig } from '../../../model/facts/configs.ts'
 import { offsetsTopic } from '../../../model/facts/groups.ts'
@@ -26,7 +25,7 @@ const partitionKey = (partition: TopicPartition | undefined): string =>
 
 /** `__consumer_offsets` comes first, and then the largest replica. */
 const stopsOf = memoize((failures: readonly CleanerFailure[], oversized: readonly Oversized[]) => {
-  const sizes = groupBy(oversized, partitionKey)
+  const sizes = Map.groupBy(oversized, partitionKey)
   const logged = failures.map(({ partition, brokers, file }): CompactionStop => {
     const size = sizes.get(partitionKey(partition))?.find(({ broker }) => brokers.length === 1 && broker === brokers[0])
     return { reason: partition === undefined ? 'thread_died' : 'uncleanable', partition, brokers, file, size }
@@ -35,7 +34,7 @@ const stopsOf = memoize((failures: readonly CleanerFailure[], oversized: readonl
     const { topic, partition, broker } = size
     return { reason: 'oversized', partition: { topic, partition }, brokers: [broker], size }
   })
-  const same = groupBy(
+  const same = Map.groupBy(
     [...logged, ...bySize],
     ({ partition, brokers }) => `${partitionKey(partition)} ${brokers.join()}`,
   )

@@ -2,7 +2,6 @@
  * Reports consumer groups that breach a limit as faults. A fault's subject is the group, with the labels and the
  * severity of its entry in `group.limits`.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { isSameRouting, routingIn, routingOf } from '../../../model/settings/routing.ts'
@@ -49,8 +48,8 @@ export const groupLostRecords = (situation: Situation): readonly Detection[] =>
   dataLossBreaches(situation).map(detectionOf)
 
 const byGroup = memoize((lag: readonly Breach[], loss: readonly Breach[]) => ({
-  lag: groupBy(withSkipped(lag, loss), ({ id }) => id),
-  loss: groupBy(loss, ({ id }) => id),
+  lag: Map.groupBy(withSkipped(lag, loss), ({ id }) => id),
+  loss: Map.groupBy(loss, ({ id }) => id),
 }))
 
 function ofGroup(

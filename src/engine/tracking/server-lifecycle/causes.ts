@@ -2,7 +2,6 @@
  * Relates the followed logs to the servers, and finds why a server is down. A log may lack its server's id, and the
  * exporter may not know the id of a ZooKeeper server, so they are also matched by elimination.
  */
-import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
 import { diskExitCause, loggedExit } from '../../subjects/brokers/exit-causes.ts'
@@ -56,7 +55,9 @@ export function inferredCauses(servers: readonly Followed[], situation: Situatio
     const exit = writers[0] && exitOf(writers[0])
     return exit === undefined ? [] : [{ exit, writers, id: log.id }]
   })
-  const alike = groupBy(found, ({ exit, writers }) => [exit.cause, exit.detail, ...writers.map(({ id }) => id)].join())
+  const alike = Map.groupBy(found, ({ exit, writers }) =>
+    [exit.cause, exit.detail, ...writers.map(({ id }) => id)].join(),
+  )
   const causes = new Map<Followed, OwnCause>()
   for (const group of alike.values()) {
     const logCount = Math.max(1, new Set(group.flatMap(({ id }) => id ?? [])).size)
@@ -87,7 +88,7 @@ export function inferredStarts(servers: readonly Followed[], situation: Situatio
 }
 
 function unnamedLogs(servers: readonly Followed[], situation: Situation): readonly ServerLog[] {
-  const byId = groupBy(servers, ({ nodeId }) => nodeId)
+  const byId = Map.groupBy(servers, ({ nodeId }) => nodeId)
   return situation.history.serverLogs.filter(
     (log) => byId.get(log.id)?.some((server) => isNamedBy(log, server, situation)) !== true,
   )

@@ -5,7 +5,7 @@ import type { Request, RequestHandler, Response } from 'express'
 import { asScrape, nextSlice, scrapeSlices } from '../../../collect/net/event-loop.ts'
 import type { Scraper } from '../../../model/sources.ts'
 import type { Chunks, WebDeps, WebLimits } from '../contract.ts'
-import { acceptsGzip, compressesAtOnce, gzipped } from '../http/gzip.ts'
+import { acceptsGzip, gzipped } from '../http/gzip.ts'
 import { queryOf } from '../http/page-table.ts'
 
 /**
@@ -76,7 +76,7 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
   try {
     const omitsClusterLabel = queryOf(request).getAll(omitParameter).includes('kafka_cluster')
     const isGzip = acceptsGzip(request)
-    const options = { omitsClusterLabel, scraper: scraperOf(request), mayOverwrite: !isGzip || compressesAtOnce }
+    const options = { omitsClusterLabel, scraper: scraperOf(request), mayOverwrite: true }
     chunks = inSlices(deps.render(options), deps, controller.signal)
     await Promise.race([send(chunks, isGzip, response, controller.signal), once(controller.signal, 'abort')])
     controller.signal.throwIfAborted()

@@ -1,4 +1,4 @@
-// The worker thread of bcrypt.ts. This file is JavaScript because a worker thread in Node 20 cannot load TypeScript.
+// The worker thread of bcrypt.ts. This file is JavaScript so that it has the same name in src/ and in dist/.
 import { parentPort } from 'node:worker_threads'
 import { compareSync } from 'bcryptjs'
 

@@ -2,32 +2,24 @@
  * Compresses a stream of chunks on the main thread. Node's gzip stream needs an iteration of the event loop for each chunk,
  * so a scrape would wait behind all other work hundreds of times.
  */
-import { pipeline, Readable } from 'node:stream'
-import zlib, { constants, createGzip, deflateRawSync } from 'node:zlib'
+import { constants, crc32, deflateRawSync } from 'node:zlib'
 import type { Request } from 'express'
 
 /** RFC 1952: deflate, no name, no time, an unknown operating system. */
 const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255])
 
-/** Node 21 to 22.1 have no crc32. */
-const { crc32 } = zlib as Partial<typeof zlib>
-
-/** Whether `gzipped` is done with each chunk before it requests the next. Node's gzip stream reads ahead. */
-export const compressesAtOnce = crc32 !== undefined
-
 export function acceptsGzip(request: Request): boolean {
   return request.acceptsEncodings(['gzip', 'identity']) === 'gzip'
 }
 
-/** The default `level` is the fastest, which already compresses the metrics about 20 to 1. */
+/**
+ * Is done with each chunk before it requests the next, so the caller may reuse a buffer. The default `level` is the
+ * fastest, which already compresses the metrics about 20 to 1.
+ */
 export async function* gzipped(
   chunks: AsyncIterable<string | Buffer> | Iterable<string | Buffer>,
   level = constants.Z_BEST_SPEED,
 ): AsyncGenerator<Buffer> {
-  if (crc32 === undefined) {
-    yield* pipeline(Readable.from(chunks), createGzip({ level }), () => undefined) as AsyncIterable<Buffer>
-    return
-  }
   // After a sync flush, the next chunk's blocks can follow.
   const options = { level, finishFlush: constants.Z_SYNC_FLUSH }
   let checksum = 0

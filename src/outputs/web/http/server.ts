@@ -81,7 +81,7 @@ export function createWebServer(deps: ServerDeps): WebServer {
 
 /**
  * Reduces a request's target to its path and query. Express passes any other form, such as the absolute URL that a proxy
- * sends, to `url.parse`, for which Node 24 writes a deprecation warning into the log.
+ * sends, to `url.parse`, for which Node writes a deprecation warning into the log.
  */
 function originForm(target: string): string {
   const rest = target

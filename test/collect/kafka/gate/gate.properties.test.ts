@@ -2,7 +2,7 @@
  * Random faults between the gate and a broker with real sockets. Both tests check only the broker and the results of
  * requests.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { ApiName } from '../../../../src/collect/kafka/api.ts'
 import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
@@ -136,7 +136,7 @@ async function forAllStories(judge: (story: Story, broker: GatedBroker, cluster:
   const cluster = new GatedBrokers()
   cluster.isUnlisted = true
   await cluster.pass(60)
-  const property = fc.asyncProperty(stories, async (events) => {
+  const property = fc.property(stories, async (events) => {
     cluster.symptoms = noSymptoms
     const broker = await cluster.add()
     const story = new Story(cluster, broker)

@@ -1,5 +1,5 @@
 /** Tests the path from a sidecar's feed, through JSON, to the merged fact. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Tallies } from '../../../../src/collect/logs/parse/tallies.ts'
 import { MergedLogs } from '../../../../src/collect/logs/remote/merged-logs.ts'
@@ -65,7 +65,7 @@ function hostOf(merged: MergedLogs, name: string, skewMs = 0) {
 
 const step = fc.tuple(fc.nat(2), fc.constantFrom('log', 'flood', 'fatal', 'poll', 'fail', 'restart'), fc.nat(5))
 
-it("counts each event once, and keeps each host's last fatal line at the exporter's time", () => {
+it("counts each event once, and keeps each host's last fatal line at the exporter's time", async () => {
   const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
     const merged = new MergedLogs()
     const hosts = [0, 3_600_000, -437_000].map((skewMs, i) => hostOf(merged, `host${i}`, skewMs))
@@ -95,7 +95,7 @@ it("counts each event once, and keeps each host's last fatal line at the exporte
       expect(last).toBe(expected)
     }
   })
-  fc.assert(property, runs(25))
+  await fc.assert(property, runs(25))
 })
 
 it('does not count events from before the exporter started', () => {
@@ -108,7 +108,7 @@ it('does not count events from before the exporter started', () => {
   expect(merged.logs.events.filter(({ count }) => count > 0)).toEqual([])
 })
 
-it('refuses a damaged page, or takes only bounded and printable values from it', () => {
+it('refuses a damaged page, or takes only bounded and printable values from it', async () => {
   const hostile = fc.oneof(
     fc.jsonValue({ maxDepth: 2 }),
     fc.constantFrom(-1, 1e300, '\u001b[2J\n', 'x'.repeat(99_000), '__proto__'),
@@ -130,7 +130,7 @@ it('refuses a damaged page, or takes only bounded and printable values from it',
     expect(JSON.stringify(merged.logs)).not.toMatch(/\\u001b|x{600}/)
     for (const { at = 0 } of newest) expect(() => new Date(at).toISOString()).not.toThrow()
   })
-  fc.assert(property, runs(400))
+  await fc.assert(property, runs(400))
   expect(accepted).toBeGreaterThan(20)
 })
 

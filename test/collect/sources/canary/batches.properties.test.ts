@@ -1,7 +1,7 @@
 /** The canary's record batches against kafkajs' codecs, and what counts as read back when a response is damaged. */
 import { createRequire } from 'node:module'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { apiKeys, type ApiVersions, type Call } from '../../../../src/collect/kafka/api.ts'
 import { decodeFetchBatchHeaders } from '../../../../src/collect/kafka/fetch-batch-header.ts'
@@ -46,7 +46,7 @@ const records = fc.record({ key: texts, value: texts, timestamp: timestamps })
 
 describe('a record batch', () => {
   it('is decoded by kafkajs as the record that was written', async () => {
-    const property = fc.asyncProperty(records, async ({ key, value, timestamp }) => {
+    const property = fc.property(records, async ({ key, value, timestamp }) => {
       const decoded = await kafkajs.decodeBatch(new kafkajs.Decoder(recordBatch({ key, value, timestamp })))
       expect(decoded).toMatchObject({
         lastOffsetDelta: 0,
@@ -63,7 +63,7 @@ describe('a record batch', () => {
   })
 
   it('has the bytes that kafkajs would send, and so the same checksum', async () => {
-    const property = fc.asyncProperty(records, async ({ key, value, timestamp }) => {
+    const property = fc.property(records, async ({ key, value, timestamp }) => {
       const { buffer } = await kafkajs.RecordBatch({
         firstTimestamp: timestamp,
         maxTimestamp: timestamp,
@@ -77,9 +77,9 @@ describe('a record batch', () => {
     await fc.assert(property, runs(100))
   })
 
-  it("has kafkajs' CRC-32C for any bytes", () => {
+  it("has kafkajs' CRC-32C for any bytes", async () => {
     const bytes = fc.uint8Array({ maxLength: 300, size: 'max' }).map((array) => Buffer.from(array))
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (buffer) => crc32c(buffer) === kafkajs.crc32c(buffer) >>> 0),
       runs(300),
     )
@@ -159,7 +159,7 @@ const isInLeaderEpoch = ({ magic }: Log, at: number): boolean => magic === 2 && 
 
 describe('a record', () => {
   it('counts as read back if the broker returns it, whatever follows it', async () => {
-    const property = fc.asyncProperty(logs, fc.uint8Array(), async (log, following) => {
+    const property = fc.property(logs, fc.uint8Array(), async (log, following) => {
       const result = await attempt(log, (record) => fetchResponse(log, Buffer.concat([stored(log, record), following])))
       expect(result).toMatchObject({ error: undefined, consumeMs: 0, acknowledgement: { checked: [0] } })
     })
@@ -167,7 +167,7 @@ describe('a record', () => {
   })
 
   it('does not if the response is cut off', async () => {
-    const property = fc.asyncProperty(logs, fc.nat(), async (log, length) => {
+    const property = fc.property(logs, fc.nat(), async (log, length) => {
       const result = await attempt(log, (record) => {
         const response = fetchResponse(log, stored(log, record))
         return response.subarray(0, length % response.length)
@@ -178,7 +178,7 @@ describe('a record', () => {
   })
 
   it('does not if a valid response holds only the beginning of its batch', async () => {
-    const property = fc.asyncProperty(logs, fc.nat(), async (log, length) => {
+    const property = fc.property(logs, fc.nat(), async (log, length) => {
       const result = await attempt(log, (record) => {
         const batch = stored(log, record)
         return fetchResponse(log, batch.subarray(0, length % batch.length))
@@ -189,7 +189,7 @@ describe('a record', () => {
   })
 
   it('does not if any byte of its batch has changed', async () => {
-    const property = fc.asyncProperty(logs, fc.nat(), fc.integer({ min: 1, max: 255 }), async (log, position, bits) => {
+    const property = fc.property(logs, fc.nat(), fc.integer({ min: 1, max: 255 }), async (log, position, bits) => {
       const result = await attempt(log, (record) => {
         const batch = stored(log, record)
         const at = position % batch.length
@@ -204,7 +204,7 @@ describe('a record', () => {
 
   it('does not if the broker returns an intact record with another offset or time', async () => {
     const shifts = fc.tuple(fc.nat(2), fc.nat(2)).filter(([offset, ms]) => offset + ms > 0)
-    const property = fc.asyncProperty(logs, shifts, async (log, [byOffset, byMs]) => {
+    const property = fc.property(logs, shifts, async (log, [byOffset, byMs]) => {
       // Message format 0 has no timestamps.
       fc.pre(log.magic > 0 || byOffset > 0)
       const other = { ...log, offset: log.offset + byOffset }
@@ -217,7 +217,7 @@ describe('a record', () => {
   })
 })
 
-it('random bytes in place of the records are no intact batch, and the decoder ends', () => {
+it('random bytes in place of the records are no intact batch, and the decoder ends', async () => {
   // Small values make plausible lengths and magic bytes.
   const byte = fc.oneof({ weight: 5, arbitrary: fc.constant(0) }, fc.nat(2), fc.nat(255))
   const property = fc.property(logs, fc.array(byte, { maxLength: 200, size: 'max' }), (log, array) => {
@@ -225,5 +225,5 @@ it('random bytes in place of the records are no intact batch, and the decoder en
     const { partitions } = valueOf(decodeFetchBatchHeaders(fetchResponse(log, bytes), 1, log.fetchVersion))
     expect(partitions[0]?.batch !== undefined && beginsWithIntactBatch(bytes)).toBe(false)
   })
-  fc.assert(property, runs(200))
+  await fc.assert(property, runs(200))
 })

@@ -3,7 +3,6 @@
  * tile, and the others shrink to their ids.
  */
 import { naturalOrder } from '../../../../model/text/natural-order.ts'
-import { groupBy } from '../../../../model/helpers/group-by.ts'
 import { joinHtml, markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { count } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
@@ -46,7 +45,7 @@ export function nodesCard(nodes: readonly NodeOverview[], steps: readonly StepSt
 }
 
 function byRack(brokers: readonly NodeOverview[]): readonly (readonly [string | undefined, readonly NodeOverview[]])[] {
-  return [...groupBy(brokers, ({ rack }) => rack)].sort(([a = ''], [b = '']) => naturalOrder(a, b))
+  return [...Map.groupBy(brokers, ({ rack }) => rack)].sort(([a = ''], [b = '']) => naturalOrder(a, b))
 }
 
 function rackName(rack: string | undefined): string {

@@ -1,5 +1,4 @@
 /** The overview's card of the affected partitions, with their replicas. */
-import { groupBy } from '../../../../model/helpers/group-by.ts'
 import { joinHtml, markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { capitalize, count, timeOfDay, truncate } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
@@ -77,7 +76,7 @@ function numbered({ partitions, count: number }: Pick<ReplicaLayout, 'partitions
 
 /** A heading for each fault, with its effect on clients, and below it one row for each topic. */
 function table(entries: readonly AffectedTopic[], status: Status, root: string): Html {
-  const groups = [...groupBy(entries, ({ fault }) => fault)].map(([fault, same]) => {
+  const groups = [...Map.groupBy(entries, ({ fault }) => fault)].map(([fault, same]) => {
     const level = fault === 'under_replicated' ? 'warning' : 'critical'
     const heading = markup`<span class="fault ${level}">${capitalize(faultTexts[fault])}</span> <span class="quiet">${effects[fault]}</span>`
     return markup`<tbody><tr class="heading"><th colspan="3" scope="rowgroup">${heading}</th></tr>\n${same.map((entry) => rows(entry, status, root))}</tbody>`
