@@ -6,7 +6,7 @@ import { surviveHangups } from './commands/cli/signals.ts'
 // npm only warns about `engines`. An older Node would start the exporter, and fail later, perhaps in an outage.
 const minNodeMajor = 26
 if (Number.parseInt(buildInfo.node) < minNodeMajor) {
-  console.error(`kafka-ha-exporter needs Node ${minNodeMajor} or newer, but this is Node ${buildInfo.node}`)
+  process.stderr.write(`kafka-ha-exporter needs Node ${minNodeMajor} or newer, but this is Node ${buildInfo.node}\n`)
   // The subcommands use this code for "unknown".
   process.exit(3)
 }

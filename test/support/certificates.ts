@@ -67,7 +67,7 @@ export function issue(name: string, request: Request = {}): Issued {
   )
   const signature = der(0x03, hex('00'), sign('sha256', body, (by?.keys ?? keys).privateKey))
   const cert = new X509Certificate(sequence(body, ecdsaWithSha256, signature)).toString()
-  const key = keys.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+  const key = keys.privateKey.export({ type: 'pkcs8', format: 'pem' })
   return { name, keys, cert, key, notAfter: now + untilMs }
 }
 

@@ -259,5 +259,5 @@ function failureText(failed: StoreFailure, store: StoreName, { path, bytes }: St
 }
 
 export function pemOfKey(key: KeyObject): string {
-  return key.export({ type: 'pkcs8', format: 'pem' }).toString()
+  return key.export({ type: 'pkcs8', format: 'pem' })
 }

@@ -13,7 +13,7 @@ const environment = { ...process.env }
 let directory = ''
 let now = 0
 let seen = 0
-let exitListeners: readonly NodeJS.ExitListener[] = []
+let exitListeners: readonly ((code: number) => void)[] = []
 let runningPrograms = 0
 
 function countProgram(message: unknown): void {
