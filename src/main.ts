@@ -3,11 +3,11 @@
 import { buildInfo } from './commands/cli/build-info.ts'
 import { surviveHangups } from './commands/cli/signals.ts'
 
-// npm only warns about `engines`. An older Node would start the exporter, and fail later, perhaps in an outage.
+// Refuse to start on an older Node. npm only warns about it, and the exporter would fail later, perhaps in an outage.
 const minNodeMajor = 26
 if (Number.parseInt(buildInfo.node) < minNodeMajor) {
   process.stderr.write(`kafka-ha-exporter needs Node ${minNodeMajor} or newer, but this is Node ${buildInfo.node}\n`)
-  // The subcommands use this code for "unknown".
+  // Exit code 3 means "unknown" in the subcommands.
   process.exit(3)
 }
 

@@ -137,5 +137,5 @@ async function missingTools(version: string): Promise<string | undefined> {
   if (tools.length === 0) return undefined
   const install = `To run Kafka ${version}, install ${tools.map(({ name }) => name).join(' and ')}`
   const instead = needsJava ? '' : ', or set KAFKA_HOME to an unpacked copy'
-  return `${install}${instead}. On Debian: sudo apt install ${tools.map(({ apt }) => apt).join(' ')}`
+  return `${install}${instead}. On Debian 13: sudo apt install ${tools.map(({ apt }) => apt).join(' ')}`
 }

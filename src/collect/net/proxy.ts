@@ -51,7 +51,7 @@ function variable(upperCase: string, env: Environment): { readonly name: string;
   return name === undefined ? undefined : { name, value: env[name] ?? '' }
 }
 
-/** Whether NODE_USE_ENV_PROXY or its flag is set. */
+/** Whether NODE_USE_ENV_PROXY or `--use-env-proxy` is set. */
 function usesEnvProxy(): boolean {
   const { options } = http.globalAgent as { readonly options?: { readonly proxyEnv?: unknown } }
   return options?.proxyEnv !== undefined

@@ -57,7 +57,8 @@ export async function surface(released: Entries): Promise<ReadonlySet<string>> {
   using compiled = new Compiled(pathOf('../../../src/main.ts'), pathOf('json-types.ts'))
   const entries = [
     ...tagged('flag', flags(candidates('flag'))),
-    ...tagged('env', [...optionVariables(), ...compiled.namedVariables()]),
+    // Node itself reads NODE_EXTRA_CA_CERTS. drop-in.slow.test.ts shows that it takes effect.
+    ...tagged('env', [...optionVariables(), ...compiled.namedVariables(), 'NODE_EXTRA_CA_CERTS']),
     ...tagged('yaml', yamlKeys()),
     ...tagged('web-config', compiled.webConfigKeys()),
     ...tagged('subcommand', compiled.subcommands()),

@@ -181,7 +181,10 @@ interface Entry {
   readonly content: () => AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
 }
 
-/** The library's types lack this option, and describe its streams as streamx's, which are compatible with Node's. */
+/**
+ * tar-stream's `extract` with corrected types. Its own types lack `allowUnknownFormat`, and declare streamx streams,
+ * which are compatible with Node's.
+ */
 const extractTar = extract as unknown as (options: {
   allowUnknownFormat: boolean
 }) => Writable & AsyncIterable<Readable & { readonly header: Header }>

@@ -13,8 +13,8 @@ export function acceptsGzip(request: Request): boolean {
 }
 
 /**
- * Is done with each chunk before it requests the next, so the caller may reuse a buffer. The default `level` is the
- * fastest, which already compresses the metrics about 20 to 1.
+ * Compresses the chunks. It finishes each chunk before it requests the next, so the caller may reuse a buffer. The
+ * default `level` is the fastest, which already compresses the metrics about 20 to 1.
  */
 export async function* gzipped(
   chunks: AsyncIterable<string | Buffer> | Iterable<string | Buffer>,
