@@ -1,4 +1,6 @@
 /** Tracks when each broker last responded to the exporter, and the last period in which it was unresponsive. */
+import type { KnownBroker, Liveness } from '../../../model/facts/liveness.ts'
+import { addressText } from '../../../model/helpers/address.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import type { BrokerVerdicts } from './brokers.ts'
 
@@ -59,4 +61,14 @@ export function unresponsiveMs(
 export function lastResponseAt(responses: ResponseHistory, broker: number): number | undefined {
   const at = responses.get(broker)?.answeredAt
   return at === never.answeredAt ? undefined : at
+}
+
+/** When the first of a broker's unanswered probes was sent, in `mono` ms. undefined: its probes do not fail. */
+export function firstFailedProbeAt(
+  broker: KnownBroker | undefined,
+  liveness: Liveness | undefined,
+): number | undefined {
+  const { address, joinedAt = -Infinity } = broker ?? {}
+  const target = address && liveness?.targets.get(addressText(address))
+  return target?.up === false && target.since !== undefined ? Math.max(target.since, joinedAt) : undefined
 }

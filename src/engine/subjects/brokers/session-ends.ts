@@ -4,7 +4,7 @@
  */
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
-import { unresponsiveMs, type ResponseHistory } from './responses.ts'
+import { firstFailedProbeAt, unresponsiveMs, type ResponseHistory } from './responses.ts'
 import { defaultSessionTimeoutMs, shortestZookeeperTimeoutMs } from './session-timeout.ts'
 import type { AnnouncedExpiry, BrokerSession, SessionContext } from './sessions.ts'
 
@@ -82,12 +82,15 @@ export function withEnd(
   const timeout = timeoutMs ?? configuredSessionTimeoutMs(view.configs?.value, broker)
   // Treat a broker that is not in the list of expected brokers as down, because it has never responded.
   const isDown = (brokers.get(broker)?.state ?? 'down') === 'down'
+  // A hung broker counts as responding until its probe times out, which can take half of a short session timeout.
+  const failedAt = isDown ? firstFailedProbeAt(view.knownBrokers.get(broker), view.liveness?.value) : undefined
+  const failingMs = failedAt === undefined ? 0 : at.mono - failedAt
   const kind = endKind({
     isAbandoned,
     endedAt: at.wall,
     announced: announced && { ...announced, askedAt: announced.at.wall },
     timeoutMs: shortestZookeeperTimeoutMs(timeout, view.configs?.value, broker),
-    silentMs: unresponsiveMs(responses.get(broker), isDown, at.mono, timeout ?? 0),
+    silentMs: Math.max(failingMs, unresponsiveMs(responses.get(broker), isDown, at.mono, timeout ?? 0)),
   })
   const previous = counts.get(broker) ?? noEnds
   return {

@@ -1,8 +1,8 @@
 /**
  * Lists the brokers, ZooKeeper servers and controllers whose failures are recorded, and since when each has been down.
  */
-import { addressText } from '../../../model/helpers/address.ts'
 import { isRunningUnreachable } from '../../subjects/brokers/brokers.ts'
+import { firstFailedProbeAt } from '../../subjects/brokers/responses.ts'
 import { mayBeNextProcess } from '../../subjects/brokers/running-unreachable.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../../situation.ts'
@@ -34,10 +34,9 @@ export function unresponsiveSinceOf(
   { view, history }: Pick<Situation, 'view' | 'history'>,
   id: number,
 ): number | undefined {
-  const { address, joinedAt = -Infinity } = view.knownBrokers.get(id) ?? {}
-  const target = address && history.liveness?.targets.get(addressText(address))
+  const since = firstFailedProbeAt(view.knownBrokers.get(id), history.liveness)
   const aliveAt = history.runningUnreachable.aliveAt.get(id) ?? -Infinity
-  return target?.up === false && target.since !== undefined ? Math.max(target.since, joinedAt, aliveAt) : undefined
+  return since === undefined ? undefined : Math.max(since, aliveAt)
 }
 
 /**

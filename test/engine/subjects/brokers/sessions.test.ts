@@ -140,6 +140,20 @@ describe('the end of a session is counted', () => {
     expect(back.znodes({ 1: '0xb' }, { czxid: 2n, exporterSession: '0xe' }).ends).toEqual(['1 0xa expired'])
   })
 
+  it.each([
+    ['expired if the broker has hung since long before its probe timed out', 'hung', 10_000, 'expired'],
+    ['closed if its port has only just closed', 'refused', 13_500, 'closed'],
+  ] as const)('without a dump, as %s', (_, reason, since, kind) => {
+    const steps = new Steps().at(1_000).ensemble().znodes({ 1: '0xa' }).connections({ '0xa': 6_000 })
+    const knownBrokers = new Map([[1, { address: { host: 'kafka1', port: 9092 }, lastListedAt: 0 }]])
+    steps.view = { ...steps.view, knownBrokers }
+    steps.at(12_500).arrives('liveness', { targets: new Map() })
+    steps.verdicts = new Map([[1, { state: 'down', reason }]])
+    const target = { up: false, failure: { reason, detail: '' }, since } as const
+    steps.at(13_500).arrives('liveness', { targets: new Map([['kafka1:9092', target]]) })
+    expect(steps.at(14_200).znodes({}).ends).toEqual([`1 0xa ${kind}`])
+  })
+
   it('as expired if the broker never responded: Kafka was down before the exporter started', () => {
     const steps = new Steps()
     steps.verdicts = new Map()
