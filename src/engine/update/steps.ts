@@ -21,6 +21,7 @@ import {
   livenessChanged,
   knownBrokersChanged,
 } from '../subjects/brokers/brokers.ts'
+import { firstFailedProbeAt } from '../subjects/brokers/responses.ts'
 import { judgeRunningUnreachable, provenAlive } from '../subjects/brokers/running-unreachable.ts'
 import { nextUndecidedBrokers } from '../subjects/brokers/undecided.ts'
 import { nextSlowPeriods, type SlowPeriods } from '../subjects/brokers/slowness.ts'
@@ -166,6 +167,7 @@ export function updateDeregistrations(
     listed: observed && { ids: observed.value.brokers.map(({ id }) => id), at: observed.at.mono },
     brokers: brokerStates,
     responses: before.sessions.responses,
+    failedAt: (id) => firstFailedProbeAt(id, view.knownBrokers, view.liveness?.value),
     configs: view.configs?.value,
     elr: view.elr?.value,
   })

@@ -1,5 +1,5 @@
 /** Tracks when each broker last responded to the exporter, and the last period in which it was unresponsive. */
-import type { KnownBroker, Liveness } from '../../../model/facts/liveness.ts'
+import type { KnownBrokers, Liveness } from '../../../model/facts/liveness.ts'
 import { addressText } from '../../../model/helpers/address.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import type { BrokerVerdicts } from './brokers.ts'
@@ -63,12 +63,19 @@ export function lastResponseAt(responses: ResponseHistory, broker: number): numb
   return at === never.answeredAt ? undefined : at
 }
 
-/** When the first of a broker's unanswered probes was sent, in `mono` ms. undefined: its probes do not fail. */
+/**
+ * When the first of a broker's unanswered probes was sent, in `mono` ms, or undefined if its probes do not fail. For a
+ * hung broker this is earlier than `lastResponseAt`, because a broker counts as up until its probe times out.
+ */
 export function firstFailedProbeAt(
-  broker: KnownBroker | undefined,
+  id: number,
+  knownBrokers: KnownBrokers,
   liveness: Liveness | undefined,
 ): number | undefined {
-  const { address, joinedAt = -Infinity } = broker ?? {}
-  const target = address && liveness?.targets.get(addressText(address))
+  const { address, joinedAt = -Infinity } = knownBrokers.get(id) ?? {}
+  // The address at which the broker last responded comes first, because its advertised address may never have worked.
+  const target = [liveness?.lastAddresses?.get(id), address && addressText(address)]
+    .map((text) => (text === undefined ? undefined : liveness?.targets.get(text)))
+    .find((probed) => probed !== undefined)
   return target?.up === false && target.since !== undefined ? Math.max(target.since, joinedAt) : undefined
 }

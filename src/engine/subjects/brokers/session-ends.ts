@@ -5,7 +5,7 @@
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { firstFailedProbeAt, unresponsiveMs, type ResponseHistory } from './responses.ts'
-import { defaultSessionTimeoutMs, shortestZookeeperTimeoutMs } from './session-timeout.ts'
+import { defaultSessionTimeoutMs, minSessionShare, shortestZookeeperTimeoutMs } from './session-timeout.ts'
 import type { AnnouncedExpiry, BrokerSession, SessionContext } from './sessions.ts'
 
 /** `closed`: the client closed the session. `expired`: the session timed out. */
@@ -28,6 +28,8 @@ export interface EndEvidence {
   readonly timeoutMs: number | undefined
   /** How long the broker had not responded to the exporter. */
   readonly silentMs: number
+  /** The age of the broker's first unanswered probe. Unlike `silentMs`, it includes the wait for that probe's timeout. */
+  readonly failingMs?: number | undefined
 }
 
 /** Decides whether a session was closed or expired. The strongest evidence is checked first. */
@@ -44,6 +46,7 @@ export function endKind(evidence: EndEvidence): EndKind {
     // always has at least two thirds left. The limit is only half to allow for differences between the clocks.
     if (announced.expiresAt + announced.errorMs - announced.askedAt < timeoutMs / 2) return 'expired'
   }
+  if ((evidence.failingMs ?? 0) > minSessionShare * timeoutMs) return 'expired'
   // If the broker was unresponsive for a long time before its session ended, assume that the session expired. Expiry
   // comes a whole timeout after the last heartbeat.
   return silentMs >= timeoutMs / 2 ? 'expired' : 'closed'
@@ -82,15 +85,14 @@ export function withEnd(
   const timeout = timeoutMs ?? configuredSessionTimeoutMs(view.configs?.value, broker)
   // Treat a broker that is not in the list of expected brokers as down, because it has never responded.
   const isDown = (brokers.get(broker)?.state ?? 'down') === 'down'
-  // A hung broker counts as responding until its probe times out, which can take half of a short session timeout.
-  const failedAt = isDown ? firstFailedProbeAt(view.knownBrokers.get(broker), view.liveness?.value) : undefined
-  const failingMs = failedAt === undefined ? 0 : at.mono - failedAt
+  const failedAt = isDown ? firstFailedProbeAt(broker, view.knownBrokers, view.liveness?.value) : undefined
   const kind = endKind({
     isAbandoned,
     endedAt: at.wall,
     announced: announced && { ...announced, askedAt: announced.at.wall },
     timeoutMs: shortestZookeeperTimeoutMs(timeout, view.configs?.value, broker),
-    silentMs: Math.max(failingMs, unresponsiveMs(responses.get(broker), isDown, at.mono, timeout ?? 0)),
+    silentMs: unresponsiveMs(responses.get(broker), isDown, at.mono, timeout ?? 0),
+    failingMs: failedAt === undefined ? undefined : at.mono - failedAt,
   })
   const previous = counts.get(broker) ?? noEnds
   return {

@@ -16,6 +16,12 @@ export function configuredKraftTimeoutMs(configs: Configs | undefined): number |
 /** Kafka's defaults for `zookeeper.session.timeout.ms` and `broker.session.timeout.ms`. */
 export const defaultSessionTimeoutMs = { zookeeper: 18_000, kraft: 9_000 } as const
 
+/**
+ * At least this share of the session timeout passes between a crash and the session's expiry, because the last
+ * heartbeat before a crash is at most a third of the timeout old.
+ */
+export const minSessionShare = 0.6
+
 /** How much later than its timeout a session may expire. ZooKeeper can be a few ticks late. */
 export const lateExpiryMs = 7_000
 

@@ -9,7 +9,7 @@ import { sessionMaxAgeMs, timeoutOf, type SessionDump, type Sessions } from '../
 import type { FactName, Observed, View } from '../../../model/view.ts'
 import type { Registration, Znodes } from '../../../model/facts/znodes.ts'
 import { leadingServer } from '../../../model/facts/zookeeper.ts'
-import { hasAnsweredLastProbe, type BrokerVerdicts } from './brokers.ts'
+import { hasAnsweredLastProbe, isProbeLate, type BrokerVerdicts } from './brokers.ts'
 import { metadataFetchOf } from './fetches.ts'
 import { isLeaderDump, type AcceptedDump } from './leader-dump.ts'
 import { lastResponseAt, nextResponseHistory, type ResponseHistory } from './responses.ts'
@@ -143,7 +143,8 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
     if (registered.has(broker)) continue
     const since = missingSinceOf(known, view, at)
     const isAlive = hasAnsweredSince(known.seenAt, broker, before, context)
-    if (isEndCertain(known, at.mono - since.mono, isAlive, value) && hasCurrentData(server, view)) {
+    const hasEnded = isEndCertain(known, at.mono - since.mono, isAlive, value) && hasCurrentData(server, view)
+    if (hasEnded && !awaitsProbe(broker, context)) {
       ends = withEnd(ends, broker, known, since, isAlive, before.responses, context)
       brokers.delete(broker)
     } else brokers.set(broker, { ...known, missingSince: since })
@@ -156,6 +157,11 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
     firstAt: before.firstAt ?? at.mono,
     connected: connected.id === connection ? connected : { id: connection, since: at.mono },
   }
+}
+
+/** Whether a slow broker's probe is late. Only the probe's result tells whether the session was closed or has expired. */
+function awaitsProbe(broker: number, { brokers }: SessionContext): boolean {
+  return isProbeLate(brokers.get(broker))
 }
 
 /** Builds the record for a session that was just seen. If the session was already known, its details are kept. */
@@ -266,7 +272,7 @@ function takeDump(before: SessionHistory, dump: SessionDump, context: SessionCon
       brokers.set(broker, { ...known, missingSince: at, unlisted: undefined })
     } else if (known.unlisted === undefined || known.unlisted.epoch !== epoch) {
       brokers.set(broker, { ...known, missingSince: since, unlisted: { epoch, at: at.mono } })
-    } else if (confirmsEnd(dump, known.unlisted, context.view)) {
+    } else if (confirmsEnd(dump, known.unlisted, context.view) && !awaitsProbe(broker, context)) {
       const isAlive = hasAnsweredSince(known.seenAt, broker, before, context)
       ends = withEnd(ends, broker, known, since, isAlive, before.responses, context)
       brokers.delete(broker)

@@ -115,6 +115,8 @@ interface DeregistrationInputs {
   readonly listed: { readonly ids: readonly number[]; readonly at: number } | undefined
   readonly brokers: BrokerVerdicts
   readonly responses: ResponseHistory
+  /** See `firstFailedProbeAt`. */
+  readonly failedAt: (broker: number) => number | undefined
   readonly configs: Configs | undefined
   readonly elr: Elr | undefined
 }
@@ -125,7 +127,7 @@ interface DeregistrationInputs {
  */
 export function nextDeregistrations(
   before: Deregistrations,
-  { listed, brokers, responses, configs, elr }: DeregistrationInputs,
+  { listed, brokers, responses, failedAt, configs, elr }: DeregistrationInputs,
 ): Deregistrations {
   const unlistedAt = listed === undefined ? before.unlistedAt : nextUnlisted(before.unlistedAt, listed.ids, listed.at)
   const relistedAt = [...brokers].flatMap(([id, { state }]): readonly (readonly [number, number])[] => {
@@ -138,8 +140,8 @@ export function nextDeregistrations(
   const clean = [...brokers].flatMap(([id, { state }]) => {
     const [leftAt, answeredAt] = [unlistedAt.get(id), lastResponseAt(responses, id)]
     if (state !== 'down' || leftAt === undefined || answeredAt === undefined) return []
-    const delayMs = leftAt - answeredAt
-    return delayMs > -closingMs && delayMs < maxDelayMs ? [id] : []
+    const silentFrom = Math.min(answeredAt, failedAt(id) ?? Infinity)
+    return answeredAt - leftAt < closingMs && leftAt - silentFrom < maxDelayMs ? [id] : []
   })
   const isSame = clean.length === before.clean.size && clean.every((id) => before.clean.has(id))
   const stopped = isSame ? before.clean : new Set(clean)

@@ -34,7 +34,7 @@ export function unresponsiveSinceOf(
   { view, history }: Pick<Situation, 'view' | 'history'>,
   id: number,
 ): number | undefined {
-  const since = firstFailedProbeAt(view.knownBrokers.get(id), history.liveness)
+  const since = firstFailedProbeAt(id, view.knownBrokers, history.liveness)
   const aliveAt = history.runningUnreachable.aliveAt.get(id) ?? -Infinity
   return since === undefined ? undefined : Math.max(since, aliveAt)
 }

@@ -14,7 +14,11 @@ import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { isShuttingDown, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
-import { defaultSessionTimeoutMs, shortestZookeeperTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
+import {
+  defaultSessionTimeoutMs,
+  shortestZookeeperTimeoutMs,
+  minSessionShare,
+} from '../../subjects/brokers/session-timeout.ts'
 import { minDowntimeMs, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeregistration } from '../failovers/departure.ts'
@@ -98,12 +102,6 @@ const expiredSession: CleanStopProof = (failure, broker) => {
   const end = sessionEndOf(failure, broker.situation)
   return end?.kind === 'expired' && (end.announced !== undefined || !hasExited(broker))
 }
-
-/**
- * At least this share of the session timeout passes between a crash and the session's expiry, because the last
- * heartbeat before a crash is at most a third of the timeout old.
- */
-const minSessionShare = 0.6
 
 /** The broker left before its session could expire. Its port need not refuse: a stopped pod's address just disappears. */
 const promptDeregistration: CleanStopProof = (

@@ -140,18 +140,39 @@ describe('the end of a session is counted', () => {
     expect(back.znodes({ 1: '0xb' }, { czxid: 2n, exporterSession: '0xe' }).ends).toEqual(['1 0xa expired'])
   })
 
-  it.each([
-    ['expired if the broker has hung since long before its probe timed out', 'hung', 10_000, 'expired'],
-    ['closed if its port has only just closed', 'refused', 13_500, 'closed'],
-  ] as const)('without a dump, as %s', (_, reason, since, kind) => {
-    const steps = new Steps().at(1_000).ensemble().znodes({ 1: '0xa' }).connections({ '0xa': 6_000 })
-    const knownBrokers = new Map([[1, { address: { host: 'kafka1', port: 9092 }, lastListedAt: 0 }]])
-    steps.view = { ...steps.view, knownBrokers }
-    steps.at(12_500).arrives('liveness', { targets: new Map() })
-    steps.verdicts = new Map([[1, { state: 'down', reason }]])
-    const target = { up: false, failure: { reason, detail: '' }, since } as const
-    steps.at(13_500).arrives('liveness', { targets: new Map([['kafka1:9092', target]]) })
-    expect(steps.at(14_200).znodes({}).ends).toEqual([`1 0xa ${kind}`])
+  describe('without a dump, and with a timeout of 6 s,', () => {
+    /** The broker counts as up until second 12.5. */
+    function responding(): Steps {
+      const steps = new Steps().at(1_000).ensemble().znodes({ 1: '0xa' }).connections({ '0xa': 6_000 })
+      const knownBrokers = new Map([[1, { address: { host: 'kafka1', port: 9092 }, lastListedAt: 0 }]])
+      steps.view = { ...steps.view, knownBrokers }
+      return steps.at(12_500).arrives('liveness', { targets: new Map() })
+    }
+    /** `since`: address -> when its probes began to fail. The broker has last responded at the first address. */
+    function fails(steps: Steps, reason: 'hung' | 'refused', since: Record<string, number>): Steps {
+      const targets = Object.entries(since).map(
+        ([address, from]) => [address, { up: false, failure: { reason, detail: '' }, since: from }] as const,
+      )
+      steps.verdicts = new Map([[1, { state: 'down', reason }]])
+      const lastAddresses = new Map([[1, Object.keys(since)[0] ?? '']])
+      return steps.arrives('liveness', { targets: new Map(targets), lastAddresses })
+    }
+
+    it.each([
+      ['expired if the broker has hung for 4.2 s', 'hung', { 'kafka1:9092': 10_000 }, 'expired'],
+      ['closed if its proxy has hung for 3.2 s, which is too short', 'hung', { 'kafka1:9092': 11_000 }, 'closed'],
+      ['closed if its port has just closed', 'refused', { 'kafka1:9092': 13_500 }, 'closed'],
+      ['closed if its advertised address never worked', 'refused', { 'fwd:1': 13_500, 'kafka1:9092': 0 }, 'closed'],
+    ] as const)('as %s', (_, reason, since, kind) => {
+      expect(fails(responding().at(13_500), reason, since).at(14_200).znodes({}).ends).toEqual([`1 0xa ${kind}`])
+    })
+
+    it("as expired once a slow broker's late probe has failed", () => {
+      const steps = responding()
+      steps.verdicts = new Map([[1, { state: 'unknown', isLate: true }]])
+      expect(steps.at(14_200).znodes({}).ends).toEqual([])
+      expect(fails(steps.at(20_000), 'hung', { 'kafka1:9092': 10_000 }).znodes({}).ends).toEqual(['1 0xa expired'])
+    })
   })
 
   it('as expired if the broker never responded: Kafka was down before the exporter started', () => {
