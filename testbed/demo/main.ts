@@ -12,6 +12,7 @@ import { startMonitoring, type Monitoring } from '../monitoring/monitoring.ts'
 import { findPrograms, missingPrograms } from '../monitoring/programs.ts'
 import { reexecInObserver } from '../observer.ts'
 import { exitWithNpm } from '../helpers/parent.ts'
+import { stopIdleTimer } from './idle-timer.ts'
 import { isFree } from '../helpers/ports.ts'
 import { createTestTopic } from '../clients/test-topic.ts'
 import type { Cluster } from '../types.ts'
@@ -178,6 +179,7 @@ async function follow(script: readonly Command[], session: Session): Promise<Err
 // The reader of a pipe, such as `head`, has exited.
 process.stdout.on('error', () => process.exit(1))
 exitWithNpm()
+stopIdleTimer()
 try {
   process.exit(await main())
 } catch (error) {
