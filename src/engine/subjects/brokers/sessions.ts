@@ -159,7 +159,10 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
   }
 }
 
-/** Whether a slow broker's probe is late. Only the probe's result tells whether the session was closed or has expired. */
+/**
+ * Whether a slow broker's probe is late. The end of its session is then recorded later, because only the probe's result
+ * tells whether the session was closed or has expired.
+ */
 function awaitsProbe(broker: number, { brokers }: SessionContext): boolean {
   return isProbeLate(brokers.get(broker))
 }

@@ -115,7 +115,7 @@ interface DeregistrationInputs {
   readonly listed: { readonly ids: readonly number[]; readonly at: number } | undefined
   readonly brokers: BrokerVerdicts
   readonly responses: ResponseHistory
-  /** See `firstFailedProbeAt`. */
+  /** When the first of the broker's unanswered probes was sent, in `mono` ms. undefined: its probes do not fail. */
   readonly failedAt: (broker: number) => number | undefined
   readonly configs: Configs | undefined
   readonly elr: Elr | undefined
