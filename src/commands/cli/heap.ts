@@ -1,6 +1,6 @@
 /**
- * Sizes V8's heap for the running exporter. By default the young generation grows to over 32 MiB, and the
- * old one to four times its live size, although a cluster of a few thousand partitions keeps only about 30 MiB alive.
+ * Sizes V8's heap for the running exporter. A cluster of a few thousand partitions keeps only about 30 MiB alive. But
+ * by default the young generation grows beyond 32 MiB, and the old generation grows to four times its live size.
  *
  * V8 reads its size limits before any script runs, but its growth rates at each collection. So setting the rates works
  * however the process is started.

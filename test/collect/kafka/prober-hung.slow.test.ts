@@ -5,6 +5,7 @@ import { useFakeBrokers } from '../../support/brokers.ts'
 import { longTimeoutMs, plain, timed } from '../../support/connections.ts'
 import { answer, type FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
 import { Held, silent } from '../../../testbed/fake-kafka/behaviours.ts'
+import { SlowResponses } from '../../../testbed/fake-kafka/slow-responses.ts'
 import { FullBacklog } from '../../support/full-backlog.ts'
 import { TestProber } from '../../support/probers.ts'
 
@@ -59,6 +60,27 @@ describe('a probe timeout', () => {
     const watched = new TestProber(broker.address, deadlineMs)
     expect(await watched.probed()).toBe('hung')
     expect([watched.changes, broker.accepted]).toEqual([1, 1])
+  })
+})
+
+describe("a slow broker's exit during a probe is dated", () => {
+  it.each([
+    { from: 'the exit, if the probe was not late', responseMs: 3_000, isLate: false, since: 2_000 },
+    { from: 'the probe, if the probe was late', responseMs: 1_100, isLate: true, since: 0 },
+  ])('from $from', async ({ responseMs, isLate, since }) => {
+    const broker = await startBroker()
+    new SlowResponses(broker, () => undefined).delayMs = ({ api }) => (api === 'Metadata' ? responseMs : 0)
+    const watched = new TestProber(broker.address)
+    expect(await watched.probed()).toBe('up')
+    broker.behaviours = { every: silent }
+    const requests = broker.requests.length
+    const probe = watched.probed()
+    const isWaiting = () => broker.requests.length > requests && watched.prober.isLate === isLate
+    await waitUntil('the probe waits', isWaiting, longTimeoutMs, 2)
+    watched.now = 2_000
+    broker.kill()
+    expect(await probe).toBe('refused')
+    expect(watched.prober.state).toMatchObject({ up: false, since })
   })
 })
 

@@ -64,8 +64,8 @@ export function lastResponseAt(responses: ResponseHistory, broker: number): numb
 }
 
 /**
- * When the first of a broker's unanswered probes was sent, in `mono` ms, or undefined if its probes do not fail. For a
- * hung broker this is earlier than `lastResponseAt`, because a broker counts as up until its probe times out.
+ * When the first of a broker's unanswered probes was sent, in `mono` ms, or undefined if its probes do not fail. Use it
+ * to date a hang, because `lastResponseAt` keeps advancing until the probe times out.
  */
 export function firstFailedProbeAt(
   id: number,

@@ -28,7 +28,10 @@ export interface EndEvidence {
   readonly timeoutMs: number | undefined
   /** How long the broker had not responded to the exporter. */
   readonly silentMs: number
-  /** The age of the broker's first unanswered probe. Unlike `silentMs`, it includes the wait for that probe's timeout. */
+  /**
+   * How long the broker's probes had been unanswered when the session went missing. For a hung broker this exceeds
+   * `silentMs`, which starts only when a probe times out.
+   */
   readonly failingMs?: number | undefined
 }
 
@@ -46,6 +49,7 @@ export function endKind(evidence: EndEvidence): EndKind {
     // always has at least two thirds left. The limit is only half to allow for differences between the clocks.
     if (announced.expiresAt + announced.errorMs - announced.askedAt < timeoutMs / 2) return 'expired'
   }
+  // The session expired if the probes have been unanswered for as long as an expiry takes at least.
   if ((evidence.failingMs ?? 0) > minSessionShare * timeoutMs) return 'expired'
   // If the broker was unresponsive for a long time before its session ended, assume that the session expired. Expiry
   // comes a whole timeout after the last heartbeat.

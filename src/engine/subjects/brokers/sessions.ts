@@ -160,8 +160,8 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
 }
 
 /**
- * Whether a slow broker's probe is late. The end of its session is then recorded later, because only the probe's result
- * tells whether the session was closed or has expired.
+ * Whether to postpone recording the end of a broker's session. While a slow broker's probe is late, it is not known
+ * whether the broker hangs, so that its session has expired, or has stopped and closed the session.
  */
 function awaitsProbe(broker: number, { brokers }: SessionContext): boolean {
   return isProbeLate(brokers.get(broker))
@@ -323,7 +323,7 @@ function hasCurrentData(server: string, { zookeeper }: View): boolean {
   return currentStates.has(known.state) && !(known.state === 'leader' && known.syncedFollowers === 0)
 }
 
-/** Whether the broker has responded without a break since the given time. */
+/** Whether the broker has answered every completed probe since the given time. Its current probe may be late. */
 function hasAnsweredSince(
   since: Instant,
   broker: number,
@@ -331,7 +331,7 @@ function hasAnsweredSince(
   { brokers }: SessionContext,
 ): boolean {
   const answering = responses.get(broker)
-  if (answering === undefined || brokers.get(broker)?.state !== 'up') return false
+  if (answering === undefined || !hasAnsweredLastProbe(brokers.get(broker))) return false
   return answering.lastUnresponsive === undefined || answering.lastUnresponsive.to < since.mono
 }
 

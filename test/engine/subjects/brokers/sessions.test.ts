@@ -173,6 +173,20 @@ describe('the end of a session is counted', () => {
       expect(steps.at(14_200).znodes({}).ends).toEqual([])
       expect(fails(steps.at(20_000), 'hung', { 'kafka1:9092': 10_000 }).znodes({}).ends).toEqual(['1 0xa expired'])
     })
+
+    it('as expired if a slow broker registers again before it has answered its late probe', () => {
+      const steps = responding()
+      steps.verdicts = new Map([[1, { state: 'unknown', isLate: true }]])
+      steps.at(14_200).znodes({})
+      expect(steps.at(15_700).znodes({ 1: '0xb' }, { czxid: 2n }).ends).toEqual(['1 0xa expired'])
+    })
+
+    it("as closed once a slow broker's late probe has ended with a closed port", () => {
+      const steps = responding()
+      steps.verdicts = new Map([[1, { state: 'unknown', isLate: true }]])
+      steps.at(14_200).znodes({})
+      expect(fails(steps.at(14_500), 'refused', { 'kafka1:9092': 12_000 }).znodes({}).ends).toEqual(['1 0xa closed'])
+    })
   })
 
   it('as expired if the broker never responded: Kafka was down before the exporter started', () => {
