@@ -1,7 +1,7 @@
 /** The archive on a machine without Node. It contains the npm package, so this also tests the bundled AWS SDK. */
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -11,10 +11,20 @@ import { patiently } from './deadline.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'archive with spaces '))
 const link = join(scratch, 'link')
+const nodeLicense = 'Stands in for the licence of Node.js.'
 let root: string
 
+/** Copies this machine's Node into a directory without a licence file, because not every installation has one. */
+function copyOfNode(directory: string): string {
+  const node = join(scratch, directory, 'bin/node')
+  cpSync(process.execPath, node)
+  return node
+}
+
 beforeAll(() => {
-  const archive = execFileSync(process.execPath, ['scripts/archive.mjs', scratch], { encoding: 'utf8' }).trim()
+  const node = copyOfNode('licensed')
+  writeFileSync(join(scratch, 'licensed/LICENSE'), nodeLicense)
+  const archive = execFileSync(node, ['scripts/archive.mjs', scratch], { encoding: 'utf8' }).trim()
   execFileSync('sha256sum', ['--check', `${archive}.sha256`], { cwd: scratch })
   execFileSync('tar', ['-xf', archive, '-C', scratch])
   root = archive.replace(/\.tar\.gz$/, '')
@@ -39,10 +49,15 @@ async function kafkaFlag(): Promise<string> {
 }
 
 it('has the licences of Node and of the bundled packages', () => {
-  expect(readFileSync(join(root, 'node/LICENSE'), 'utf8')).toMatch(/^Node\.js is licensed/)
+  expect(readFileSync(join(root, 'node/LICENSE'), 'utf8')).toBe(nodeLicense)
   expect(readFileSync(join(root, 'dist/third-party-licenses.txt'), 'utf8')).toMatch(
     /nested-clients .*\s+Apache License/,
   )
+})
+
+it('is not built with a Node that has no licence file', () => {
+  const { status, stderr } = spawnSync(copyOfNode('unlicensed'), ['scripts/archive.mjs', scratch], { encoding: 'utf8' })
+  expect([status, stderr]).toEqual([1, expect.stringContaining('has no licence file')])
 })
 
 it.each([
