@@ -758,13 +758,20 @@ groups:
         max by (cluster_id, kafka_cluster) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
         unless on (job, namespace) up == 0
       )
+      # The cluster was renamed and has a new address: none of its targets is down, and the job first reported its id
+      # under another name within 10 minutes of its last scrape.
+      unless on (job, namespace, cluster, kafka_cluster) (
+        abs(
+          max by (job, namespace, cluster, kafka_cluster, cluster_id) (max_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[6h:30s]))
+          - on (job, namespace, cluster_id) group_left ()
+          max by (job, namespace, cluster_id) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+        ) < 600
+        unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) up == 0)
+      )
       # The cluster is scraped.
       unless on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
       # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (job, namespace, kafka_cluster) (
-        topk by (job, namespace, kafka_cluster) (1, max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s]))
-        < on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[6h:30s]))
-      )
+      unless on (job, namespace, kafka_cluster) (topk by (job, namespace, kafka_cluster) (1, max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s])) < on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[6h:30s])))
       # Prometheus has no target for a fleet's cluster.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
@@ -778,22 +785,21 @@ groups:
         unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
         unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
-      # For 12 hours after the last scrape, only an alert of the last 65 minutes counts, so that an alert that the cluster's
-      # removal has ended does not return. Later, an older alert counts too, so that the page survives an outage of Prometheus.
+      # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
-        (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[65m]) or (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h]) unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[12h])))
+        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
+        unless on (job, namespace, kafka_cluster) (topk by (job, namespace, kafka_cluster) (1, max_over_time(timestamp(kafka_ha_cluster_configured)[7d:5m])) < on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[7d:5m])))
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # A cluster that has reported its id within 6 days is left out, so that its alert ends when its targets are removed.
-      # While they exist, the clause "The cluster's exporters have been down" covers such a cluster for 7 days.
+      # A cluster that was scraped within 7 days is left out unless one of its own targets is down, so that removing
+      # those targets ends its alert.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace) (up == 0 and on (job, namespace, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
         unless on (job, namespace) (present_over_time(kafka_ha_cluster_reachable[6h]) or present_over_time(kafka_ha_clusters[6h]))
-        unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6d])
+        unless on (job, namespace, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[7d]) unless on (job, namespace, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[7d]) and on (job, namespace, instance) up == 0))
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (job, namespace) max by (job, namespace) (up{job=~".*kafka-ha.*"} and up offset 2m) == 0 unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])

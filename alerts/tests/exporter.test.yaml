@@ -259,6 +259,69 @@ tests:
         eval_time: 40m
         exp_samples: [{ labels: '{job="second"}', value: 1 }]
 
+  - name: 'KafkaHaNoExporter: silent for a cluster that is renamed and moved, but not for a copy of it'
+    interval: 1m
+    input_series:
+      # A pod is replaced by one with another kafka_cluster.
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="renamed"}', values: '1x20 stale' }
+      - series: kafka_ha_cluster_info{job="k",instance="a",kafka_cluster="renamed",cluster_id="1"}
+        values: 1x20 stale
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="new-name"}', values: '_x21 1x30' }
+      - series: kafka_ha_cluster_info{job="k",instance="b",kafka_cluster="new-name",cluster_id="1"}
+        values: _x21 1x30
+      # The copy appears 15 minutes before the original's target vanishes.
+      - {
+          series: 'kafka_ha_cluster_reachable{job="k",instance="c",kafka_cluster="copied-before"}',
+          values: '1x20 stale',
+        }
+      - series: kafka_ha_cluster_info{job="k",instance="c",kafka_cluster="copied-before",cluster_id="2"}
+        values: 1x20 stale
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="d",kafka_cluster="early-copy"}', values: '_x5 1x50' }
+      - series: kafka_ha_cluster_info{job="k",instance="d",kafka_cluster="early-copy",cluster_id="2"}
+        values: _x5 1x50
+      # The copy appears 15 minutes afterwards.
+      - {
+          series: 'kafka_ha_cluster_reachable{job="k",instance="e",kafka_cluster="copied-after"}',
+          values: '1x20 stale',
+        }
+      - series: kafka_ha_cluster_info{job="k",instance="e",kafka_cluster="copied-after",cluster_id="3"}
+        values: 1x20 stale
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="f",kafka_cluster="late-copy"}', values: '_x35 1x20' }
+      - series: kafka_ha_cluster_info{job="k",instance="f",kafka_cluster="late-copy",cluster_id="3"}
+        values: _x35 1x20
+      # The copy appears at once, but the original's target is down.
+      - { series: 'up{job="k",instance="g"}', values: '1x20 0x30' }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="g",kafka_cluster="down"}', values: '1x20 stale' }
+      - series: kafka_ha_cluster_info{job="k",instance="g",kafka_cluster="down",cluster_id="4"}
+        values: 1x20 stale
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="h",kafka_cluster="prompt-copy"}', values: '_x21 1x30' }
+      - series: kafka_ha_cluster_info{job="k",instance="h",kafka_cluster="prompt-copy",cluster_id="4"}
+        values: _x21 1x30
+      # The copy appears at once, in another job.
+      - {
+          series: 'kafka_ha_cluster_reachable{job="k",instance="i",kafka_cluster="copied-elsewhere"}',
+          values: '1x20 stale',
+        }
+      - series: kafka_ha_cluster_info{job="k",instance="i",kafka_cluster="copied-elsewhere",cluster_id="5"}
+        values: 1x20 stale
+      - {
+          series: 'kafka_ha_cluster_reachable{job="staging",instance="j",kafka_cluster="other-copy"}',
+          values: '_x21 1x30',
+        }
+      - series: kafka_ha_cluster_info{job="staging",instance="j",kafka_cluster="other-copy",cluster_id="5"}
+        values: _x21 1x30
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter",kafka_cluster="renamed"}[45m])
+        eval_time: 45m
+        exp_samples: []
+      - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{kafka_cluster="copied-before"}', value: 1 }
+          - { labels: '{kafka_cluster="copied-after"}', value: 1 }
+          - { labels: '{kafka_cluster="down"}', value: 1 }
+          - { labels: '{kafka_cluster="copied-elsewhere"}', value: 1 }
+
   - name: 'KafkaHaNoExporter: fires once if no exporter of a job has ever responded'
     interval: 15s
     input_series:

@@ -119,6 +119,53 @@ tests:
         eval_time: 27h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
 
+  - name: "the page for a fleet's cluster resumes after Prometheus has been down from hour 4 to hour 7 of the outage"
+    interval: 1h
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: 1x6 _x3 1x20 }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x6 _x3 1x20 }
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x3 _x3 0x20 }
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x3 _x3 0x20 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+    promql_expr_test:
+      - expr: sum by (kafka_cluster) (count_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[19h30m]))
+        eval_time: 30h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 20 }]
+
+  - name: 'a cluster that is removed from its fleet in a long outage stops paging, although a dead process still has a target for it'
+    interval: 1h
+    input_series:
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x200 }
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x200 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="b"}', values: 1x3 0x16 1x180 }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x3 stale _x16 1x180 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 stale }
+    promql_expr_test:
+      - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 20h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
+      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[179h30m])
+        eval_time: 200h
+        exp_samples: []
+
+  - name: 'a retired cluster that never reported an id stops paging, and the other cluster keeps paging'
+    interval: 1h
+    input_series:
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x27 stale }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="b"}', values: 1x2 0x200 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: 1x2 stale }
+    promql_expr_test:
+      - expr: sum by (kafka_cluster) (count_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[169h30m]))
+        eval_time: 200h
+        exp_samples: [{ labels: '{kafka_cluster="shop"}', value: 170 }]
+
   - name: 'two clusters of a job that lost their exporters at different times page without a gap'
     interval: 1h
     input_series:

@@ -6,8 +6,8 @@ import type { Alerting } from './rule.ts'
 
 const seen = (range: string): string => `present_over_time(kafka_ha_cluster_reachable[${range}])`
 const identified = (range: string): string => `present_over_time(kafka_ha_cluster_info{cluster_id!=""}[${range}])`
-/** The time of a series' last sample within 6 hours. */
-const lastSeen = (metric: string): string => `max_over_time(timestamp(${metric})[6h:30s])`
+/** The time of a series' last sample, within the range and at the resolution of `subquery`. */
+const lastSeen = (metric: string, subquery = '6h:30s'): string => `max_over_time(timestamp(${metric})[${subquery}])`
 /** When each cluster's id was first reported with these labels, or else 12 hours ago. */
 const firstSeen = `min by (${cluster}, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s]))`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
@@ -15,6 +15,11 @@ const ofOurJob = 'up{job=~".*kafka-ha.*"}'
 const remembered = '7d'
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
+/** The clusters that were removed from a fleet: the process that listed one last has been scraped since. */
+const removedFromFleet = (subquery: string): string =>
+  `topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured', subquery)}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters', subquery)})`
+/** The clusters of which a target that was scraped within `range` is down now. */
+const withTargetDown = (range: string): string => `(${seen(range)} and on (${exporter}, instance) up == 0)`
 
 export const targetRules: readonly Alerting[] = [
   {
@@ -73,13 +78,20 @@ export const targetRules: readonly Alerting[] = [
         max by (cluster_id, kafka_cluster) (${firstSeen} and on (${cluster}) ${seen('2m')})
         unless on (${exporter}) up == 0
       )
+      # The cluster was renamed and has a new address: none of its targets is down, and the job first reported its id
+      # under another name within 10 minutes of its last scrape.
+      unless on (${cluster}) (
+        abs(
+          max by (${cluster}, cluster_id) (${lastSeen('kafka_ha_cluster_info{cluster_id!=""}')})
+          - on (${exporter}, cluster_id) group_left ()
+          max by (${exporter}, cluster_id) (${firstSeen} and on (${cluster}) ${seen('2m')})
+        ) < 600
+        unless on (${cluster}) ${withTargetDown('6h')}
+      )
       # The cluster is scraped.
       unless on (${cluster}) ${seen('2m')}
       # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (${target}) (
-        topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured')})
-        < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters')})
-      )
+      unless on (${target}) (${removedFromFleet('6h:30s')})
       # Prometheus has no target for a fleet's cluster.
       or on (${target}) group by (${cluster}) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (${target}) ${seen('2m')}
@@ -93,22 +105,21 @@ export const targetRules: readonly Alerting[] = [
         unless on (${exporter}, cluster_id) ${identified('6h')}
         unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and that fleet's process is still down.
-      # For 12 hours after the last scrape, only an alert of the last 65 minutes counts, so that an alert that the cluster's
-      # removal has ended does not return. Later, an older alert counts too, so that the page survives an outage of Prometheus.
+      # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
       or on (${target}) group by (${cluster}) (
-        (${fired('KafkaHaNoExporter', '65m')} or (${fired('KafkaHaNoExporter')} unless on (${target}) ${seen('12h')}))
+        ${fired('KafkaHaNoExporter')}
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
+        unless on (${target}) (${removedFromFleet(`${remembered}:5m`)})
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # A cluster that has reported its id within 6 days is left out, so that its alert ends when its targets are removed.
-      # While they exist, the clause "The cluster's exporters have been down" covers such a cluster for 7 days.
+      # A cluster that was scraped within 7 days is left out unless one of its own targets is down, so that removing
+      # those targets ends its alert.
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})
         unless on (${exporter}) (${seen('6h')} or present_over_time(kafka_ha_clusters[6h]))
-        unless on (${target}) ${identified('6d')}
+        unless on (${target}) (${seen(remembered)} unless on (${target}) ${withTargetDown(remembered)})
       )
       # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
       or on (${exporter}) max by (${exporter}) (${ofOurJob} and up offset 2m) == 0 unless on (${exporter}) ${seen('6h')}`,

@@ -1279,13 +1279,20 @@ groups:
               max by (cluster_id, kafka_cluster) (min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
               unless on (@exporter@) up@{selector}@ == 0
             )
+            # The cluster was renamed and has a new address: none of its targets is down, and the job first reported its id
+            # under another name within 10 minutes of its last scrape.
+            unless on (@cluster@) (
+              abs(
+                max by (@cluster@, cluster_id) (max_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[6h:30s]))
+                - on (@exporter@, cluster_id) group_left ()
+                max by (@exporter@, cluster_id) (min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+              ) < 600
+              unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) up@{selector}@ == 0)
+            )
             # The cluster is scraped.
             unless on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
             # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-            unless on (@target@) (
-              topk by (@target@) (1, max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s]))
-              < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[6h:30s]))
-            )
+            unless on (@target@) (topk by (@target@) (1, max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s])) < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[6h:30s])))
             # Prometheus has no target for a fleet's cluster.
             or on (@target@) group by (@cluster@) (
               kafka_ha_cluster_configured@{selector}@ and kafka_ha_cluster_configured@{selector}@ offset 2m unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
@@ -1299,22 +1306,21 @@ groups:
               unless on (@exporter@, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h])
               unless on (@exporter@) present_over_time(kafka_ha_clusters@{selector}@[6h])
             )
-            # The alert has fired for a fleet's cluster, and that fleet's process is still down.
-            # For 12 hours after the last scrape, only an alert of the last 65 minutes counts, so that an alert that the cluster's
-            # removal has ended does not return. Later, an older alert counts too, so that the page survives an outage of Prometheus.
+            # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
             or on (@target@) group by (@cluster@) (
-              (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[65m]) or (present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h]) unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[12h])))
+              present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@target@) (up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) up{@selector,@kafka_cluster=""} == 0)
               unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+              unless on (@target@) (topk by (@target@) (1, max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[7d:5m])) < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[7d:5m])))
             )
             # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-            # A cluster that has reported its id within 6 days is left out, so that its alert ends when its targets are removed.
-            # While they exist, the clause "The cluster's exporters have been down" covers such a cluster for 7 days.
+            # A cluster that was scraped within 7 days is left out unless one of its own targets is down, so that removing
+            # those targets ends its alert.
             or on (@target@) group by (@cluster@) (
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@exporter@) (up@{selector}@ == 0 and on (@exporter@, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
               unless on (@exporter@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) or present_over_time(kafka_ha_clusters@{selector}@[6h]))
-              unless on (@target@) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6d])
+              unless on (@target@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) unless on (@target@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) and on (@exporter@, instance) up@{selector}@ == 0))
             )
             # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
             or on (@exporter@) max by (@exporter@) (up{@selector,@job=~".*kafka-ha.*"} and up@{selector}@ offset 2m) == 0 unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
