@@ -67,7 +67,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
   },
   bench: {
     outage: onBuild('bench/outage.ts', 'scrapes, CPU, memory and requests, in calm and in an outage'),
-    commands: onBuild('bench/commands.ts', 'CPU time of the short commands'),
+    commands: onBuild('bench/commands.ts', 'CPU time and elapsed time of the commands'),
     start: onBuild('bench/start.ts', 'probes and the first scrape during a start under a CPU limit'),
     detection: onBuild('bench/detection.ts', 'how soon faults of a real cluster are shown'),
     fleet: onBuild('bench/fleet.ts', 'one exporter for many small clusters'),
