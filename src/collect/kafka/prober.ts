@@ -189,8 +189,8 @@ export class Prober<V> {
     }
     // Brokers and load balancers close old connections, so a closed connection is not counted as a failure.
     if (result.failure.reason !== 'closed') this.#setup.failed(result.failure)
-    // A slow broker nearly always has a probe in flight. Date its exit from the close unless that probe was late, or
-    // its usual response time would count as a hang.
+    // If the connection closed before the probe was late, count the broker as unresponsive only from the close. A slow
+    // broker nearly always has a probe in flight, and that normal wait must not count as a hang.
     else if (!this.#waits.isLate) this.unansweredSince = this.#setup.clock().mono
     await this.#probeNewConnection()
   }

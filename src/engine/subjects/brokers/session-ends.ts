@@ -49,7 +49,7 @@ export function endKind(evidence: EndEvidence): EndKind {
     // always has at least two thirds left. The limit is only half to allow for differences between the clocks.
     if (announced.expiresAt + announced.errorMs - announced.askedAt < timeoutMs / 2) return 'expired'
   }
-  // The session expired if the probes have been unanswered for as long as an expiry takes at least.
+  // The session expired if the probes have been unanswered for longer than the shortest time until an expiry.
   if ((evidence.failingMs ?? 0) > minSessionShare * timeoutMs) return 'expired'
   // If the broker was unresponsive for a long time before its session ended, assume that the session expired. Expiry
   // comes a whole timeout after the last heartbeat.

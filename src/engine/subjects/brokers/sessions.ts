@@ -160,8 +160,8 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
 }
 
 /**
- * Whether to postpone recording the end of a broker's session. While a slow broker's probe is late, it is not known
- * whether the broker hangs, so that its session has expired, or has stopped and closed the session.
+ * Whether to postpone recording the end of a broker's session. While a slow broker's probe is late, the broker may hang
+ * (its session expired) or may have stopped (it closed the session). The probe's result tells which.
  */
 function awaitsProbe(broker: number, { brokers }: SessionContext): boolean {
   return isProbeLate(brokers.get(broker))

@@ -140,8 +140,8 @@ export function nextDeregistrations(
   const clean = [...brokers].flatMap(([id, { state }]) => {
     const [leftAt, answeredAt] = [unlistedAt.get(id), lastResponseAt(responses, id)]
     if (state !== 'down' || leftAt === undefined || answeredAt === undefined) return []
-    // A stop is clean if the broker left the list too soon for its session to have expired, and stopped responding soon
-    // afterwards. A hang is counted from its first unanswered probe.
+    // A stop is clean if the broker disappeared from Metadata too soon for its session to have expired, and stopped
+    // responding soon afterwards. A hang is counted from its first unanswered probe.
     const silentFrom = Math.min(answeredAt, failedAt(id) ?? Infinity)
     return answeredAt - leftAt < closingMs && leftAt - silentFrom < maxDelayMs ? [id] : []
   })
