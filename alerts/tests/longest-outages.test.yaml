@@ -154,6 +154,22 @@ tests:
         eval_time: 200h
         exp_samples: []
 
+  - name: 'a cluster keeps paging if it moved to a process that died 2 minutes later'
+    interval: 1m
+    input_series:
+      - { series: 'up{job="k",instance="a"}', values: 1x13 0x600 }
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x13 stale }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: _x12 1x1 0x600 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: _x12 1x1 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: _x12 1x1 stale }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x600 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: 1x11 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: 1x11 stale }
+    promql_expr_test:
+      - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 9h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
+
   - name: 'a retired cluster that never reported an id stops paging, and the other cluster keeps paging'
     interval: 1h
     input_series:

@@ -6,8 +6,8 @@ import type { Alerting } from './rule.ts'
 
 const seen = (range: string): string => `present_over_time(kafka_ha_cluster_reachable[${range}])`
 const identified = (range: string): string => `present_over_time(kafka_ha_cluster_info{cluster_id!=""}[${range}])`
-/** The time of a series' last sample, within the range and at the resolution of `subquery`. */
-const lastSeen = (metric: string, subquery = '6h:30s'): string => `max_over_time(timestamp(${metric})[${subquery}])`
+/** The time of a series' last sample within `range`. */
+const lastSeen = (metric: string, range: string): string => `max_over_time(timestamp(${metric})[${range}:30s])`
 /** When each cluster's id was first reported with these labels, or else 12 hours ago. */
 const firstSeen = `min by (${cluster}, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s]))`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
@@ -15,10 +15,13 @@ const ofOurJob = 'up{job=~".*kafka-ha.*"}'
 const remembered = '7d'
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
-/** The clusters that were removed from a fleet: the process that listed one last has been scraped since. */
-const removedFromFleet = (subquery: string): string =>
-  `topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured', subquery)}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters', subquery)})`
-/** The clusters of which a target that was scraped within `range` is down now. */
+/**
+ * The clusters that a fleet listed within `range`, and that were then removed. A cluster counts as removed if the last
+ * process to list it has since been scraped without it.
+ */
+const removedFromFleet = (range: string): string =>
+  `topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured', range)}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters', range)})`
+/** The clusters that were scraped within `range` at an address whose target is down now. */
 const withTargetDown = (range: string): string => `(${seen(range)} and on (${exporter}, instance) up == 0)`
 
 export const targetRules: readonly Alerting[] = [
@@ -70,19 +73,19 @@ export const targetRules: readonly Alerting[] = [
         # The job was renamed: the same address reports the same cluster id with other labels.
         unless on (${cluster}, instance) (${identified('6h')} and on (instance, cluster_id) ${identified('2m')})
       )
-      # The job was renamed and has a new address: no target of the old job is down, and the cluster id has since
+      # The job was renamed and has a new address: the cluster's old target is not down, and its id has since
       # appeared with the same kafka_cluster. A clone with the same id, which has been there all along, does not count.
       unless on (${cluster}) (
         ${firstSeen} + 120
         < on (cluster_id, kafka_cluster) group_left ()
         max by (cluster_id, kafka_cluster) (${firstSeen} and on (${cluster}) ${seen('2m')})
-        unless on (${exporter}) up == 0
+        unless on (${cluster}) ${withTargetDown('6h')}
       )
-      # The cluster was renamed and has a new address: none of its targets is down, and the job first reported its id
-      # under another name within 10 minutes of its last scrape.
+      # The cluster was renamed and has a new address: no target of the old name is down, and the same cluster id first
+      # appeared in the job under a new name, within 10 minutes of the old name's last scrape.
       unless on (${cluster}) (
         abs(
-          max by (${cluster}, cluster_id) (${lastSeen('kafka_ha_cluster_info{cluster_id!=""}')})
+          max by (${cluster}, cluster_id) (${lastSeen('kafka_ha_cluster_info{cluster_id!=""}', '6h')})
           - on (${exporter}, cluster_id) group_left ()
           max by (${exporter}, cluster_id) (${firstSeen} and on (${cluster}) ${seen('2m')})
         ) < 600
@@ -91,7 +94,7 @@ export const targetRules: readonly Alerting[] = [
       # The cluster is scraped.
       unless on (${cluster}) ${seen('2m')}
       # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (${target}) (${removedFromFleet('6h:30s')})
+      unless on (${target}) (${removedFromFleet('6h')})
       # Prometheus has no target for a fleet's cluster.
       or on (${target}) group by (${cluster}) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (${target}) ${seen('2m')}
@@ -110,11 +113,11 @@ export const targetRules: readonly Alerting[] = [
         ${fired('KafkaHaNoExporter')}
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
-        unless on (${target}) (${removedFromFleet(`${remembered}:5m`)})
+        unless on (${target}) (${removedFromFleet('1d')})
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # A cluster that was scraped within 7 days is left out unless one of its own targets is down, so that removing
-      # those targets ends its alert.
+      # A cluster that was scraped within 7 days keeps firing only while one of its own targets is down. So removing
+      # its targets ends its alert.
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})

@@ -1271,16 +1271,16 @@ groups:
               # The job was renamed: the same address reports the same cluster id with other labels.
               unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
             )
-            # The job was renamed and has a new address: no target of the old job is down, and the cluster id has since
+            # The job was renamed and has a new address: the cluster's old target is not down, and its id has since
             # appeared with the same kafka_cluster. A clone with the same id, which has been there all along, does not count.
             unless on (@cluster@) (
               min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) + 120
               < on (cluster_id, kafka_cluster) group_left ()
               max by (cluster_id, kafka_cluster) (min by (@cluster@, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
-              unless on (@exporter@) up@{selector}@ == 0
+              unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) up@{selector}@ == 0)
             )
-            # The cluster was renamed and has a new address: none of its targets is down, and the job first reported its id
-            # under another name within 10 minutes of its last scrape.
+            # The cluster was renamed and has a new address: no target of the old name is down, and the same cluster id first
+            # appeared in the job under a new name, within 10 minutes of the old name's last scrape.
             unless on (@cluster@) (
               abs(
                 max by (@cluster@, cluster_id) (max_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[6h:30s]))
@@ -1311,11 +1311,11 @@ groups:
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@target@) (up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) up{@selector,@kafka_cluster=""} == 0)
               unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
-              unless on (@target@) (topk by (@target@) (1, max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[7d:5m])) < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[7d:5m])))
+              unless on (@target@) (topk by (@target@) (1, max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[1d:30s])) < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[1d:30s])))
             )
             # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-            # A cluster that was scraped within 7 days is left out unless one of its own targets is down, so that removing
-            # those targets ends its alert.
+            # A cluster that was scraped within 7 days keeps firing only while one of its own targets is down. So removing
+            # its targets ends its alert.
             or on (@target@) group by (@cluster@) (
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@exporter@) (up@{selector}@ == 0 and on (@exporter@, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
