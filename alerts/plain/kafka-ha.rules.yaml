@@ -753,9 +753,9 @@ groups:
       # The job was renamed and has a new address: the cluster's old target is not down, and its id has since
       # appeared with the same kafka_cluster. A clone with the same id, which has been there all along, does not count.
       unless on (job, namespace, cluster, kafka_cluster) (
-        min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) + 120
+        min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) + 120
         < on (cluster_id, kafka_cluster) group_left ()
-        max by (cluster_id, kafka_cluster) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+        max by (cluster_id, kafka_cluster) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
         unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) up == 0)
       )
       # The cluster was renamed and has a new address: no target of the old name is down, and the same cluster id first
@@ -764,7 +764,7 @@ groups:
         abs(
           max by (job, namespace, cluster, kafka_cluster, cluster_id) (max_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[6h:30s]))
           - on (job, namespace, cluster_id) group_left ()
-          max by (job, namespace, cluster_id) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+          max by (job, namespace, cluster_id) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
         ) < 600
         unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) up == 0)
       )
@@ -790,7 +790,7 @@ groups:
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
-        unless on (job, namespace, kafka_cluster) (topk by (job, namespace, kafka_cluster) (1, max_over_time(timestamp(kafka_ha_cluster_configured)[1d:30s])) < on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[1d:30s])))
+        unless on (job, namespace, kafka_cluster) (topk by (job, namespace, kafka_cluster) (1, max_over_time((0 * kafka_ha_cluster_configured + time())[1d:30s])) < on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time((0 * kafka_ha_clusters + time())[1d:30s])))
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
       # A cluster that was scraped within 7 days keeps firing only while one of its own targets is down. So removing

@@ -6,21 +6,27 @@ import type { Alerting } from './rule.ts'
 
 const seen = (range: string): string => `present_over_time(kafka_ha_cluster_reachable[${range}])`
 const identified = (range: string): string => `present_over_time(kafka_ha_cluster_info{cluster_id!=""}[${range}])`
-/** The time of a series' last sample within `range`. */
-const lastSeen = (metric: string, range: string): string => `max_over_time(timestamp(${metric})[${range}:30s])`
+/** The time of a series' last sample within 6 hours. */
+const lastSeen = (metric: string): string => `max_over_time(timestamp(${metric})[6h:30s])`
+/**
+ * The times within `range` at which a series was present. It is for long ranges, because `timestamp` in a subquery takes
+ * many times the CPU. Without staleness markers, a series stays present for 5 minutes after its last sample.
+ */
+const presentAt = (metric: string, range: string): string => `(0 * ${metric} + time())[${range}:30s]`
+const lastPresent = (metric: string): string => `max_over_time(${presentAt(metric, '1d')})`
 /** When each cluster's id was first reported with these labels, or else 12 hours ago. */
-const firstSeen = `min by (${cluster}, cluster_id) (min_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[12h:30s]))`
+const firstSeen = `min by (${cluster}, cluster_id) (min_over_time(${presentAt('kafka_ha_cluster_info{cluster_id!=""}', '12h')}))`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
 /** For how long an exporter that is down is still recognized by its earlier series, whatever its job's name. */
 const remembered = '7d'
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
 /**
- * The clusters that a fleet listed within `range`, and that were then removed. A cluster counts as removed if the last
- * process to list it has since been scraped without it.
+ * The clusters that were removed from a fleet. A cluster counts as removed if the last process to list it has since
+ * been scraped without it. `lastTime` dates a series, and so sets how long a removal is remembered.
  */
-const removedFromFleet = (range: string): string =>
-  `topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured', range)}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters', range)})`
+const removedFromFleet = (lastTime: (metric: string) => string): string =>
+  `topk by (${target}) (1, ${lastTime('kafka_ha_cluster_configured')}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastTime('kafka_ha_clusters')})`
 /** The clusters that were scraped within `range` at an address whose target is down now. */
 const withTargetDown = (range: string): string => `(${seen(range)} and on (${exporter}, instance) up == 0)`
 
@@ -85,7 +91,7 @@ export const targetRules: readonly Alerting[] = [
       # appeared in the job under a new name, within 10 minutes of the old name's last scrape.
       unless on (${cluster}) (
         abs(
-          max by (${cluster}, cluster_id) (${lastSeen('kafka_ha_cluster_info{cluster_id!=""}', '6h')})
+          max by (${cluster}, cluster_id) (${lastSeen('kafka_ha_cluster_info{cluster_id!=""}')})
           - on (${exporter}, cluster_id) group_left ()
           max by (${exporter}, cluster_id) (${firstSeen} and on (${cluster}) ${seen('2m')})
         ) < 600
@@ -94,7 +100,7 @@ export const targetRules: readonly Alerting[] = [
       # The cluster is scraped.
       unless on (${cluster}) ${seen('2m')}
       # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (${target}) (${removedFromFleet('6h')})
+      unless on (${target}) (${removedFromFleet(lastSeen)})
       # Prometheus has no target for a fleet's cluster.
       or on (${target}) group by (${cluster}) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (${target}) ${seen('2m')}
@@ -113,7 +119,7 @@ export const targetRules: readonly Alerting[] = [
         ${fired('KafkaHaNoExporter')}
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
-        unless on (${target}) (${removedFromFleet('1d')})
+        unless on (${target}) (${removedFromFleet(lastPresent)})
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
       # A cluster that was scraped within 7 days keeps firing only while one of its own targets is down. So removing
