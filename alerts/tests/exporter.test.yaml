@@ -241,7 +241,6 @@ tests:
     input_series:
       - { series: 'kafka_ha_cluster_reachable{job="old",instance="a"}', values: '1x20 stale' }
       - { series: 'kafka_ha_cluster_info{job="old",instance="a",cluster_id="x"}', values: '1x20 stale' }
-      - { series: 'up{job="old",instance="of-another-cluster"}', values: '0x400' }
       - { series: 'kafka_ha_cluster_reachable{job="new",instance="b"}', values: '_x15 1x400' }
       - { series: 'kafka_ha_cluster_info{job="new",instance="b",cluster_id="x"}', values: '_x15 1x400' }
       - { series: 'up{job="dead",instance="c"}', values: '1x20 0x400' }

@@ -134,12 +134,12 @@ tests:
         eval_time: 30h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 20 }]
 
-  - name: 'a cluster that is removed from its fleet in a long outage stops paging, although a dead process still has a target for it'
+  - name: 'a cluster that is removed from its fleet in a long outage pages until no dead process has a target for it'
     interval: 1h
     input_series:
-      - { series: 'up{job="k",instance="a"}', values: 1x2 0x200 }
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x27 stale }
       - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x2 stale }
-      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x200 }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x27 stale }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
       - { series: 'up{job="k",instance="b"}', values: 1x3 0x16 1x180 }
@@ -148,10 +148,10 @@ tests:
       - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 stale }
     promql_expr_test:
       - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
-        eval_time: 20h
+        eval_time: 30h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
-      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[179h30m])
-        eval_time: 200h
+      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[19h30m])
+        eval_time: 50h
         exp_samples: []
 
   - name: 'a cluster keeps paging if it moved to a process that died 2 minutes later'
@@ -169,6 +169,48 @@ tests:
       - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
         eval_time: 9h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
+
+  - name: 'a cluster keeps paging if it moved during a restart of Prometheus, which leaves no staleness marker'
+    interval: 1m
+    input_series:
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x12 _ 1x600 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x12 }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x12 }
+      - { series: 'up{job="k",instance="b"}', values: _x14 1x1 0x600 }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: _x14 1x1 stale }
+      - { series: 'up{job="k",instance="b",kafka_cluster="pay"}', values: _x14 1x1 0x600 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: _x14 1x1 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: _x14 1x1 stale }
+    promql_expr_test:
+      - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 9h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
+
+  - name: 'a replacement pod that never responds pages, although a copy of the cluster was added an hour before'
+    interval: 1h
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="prod",instance="a"}', values: 1x14 stale }
+      - { series: 'kafka_ha_cluster_info{job="prod",instance="a",cluster_id="x"}', values: 1x14 stale }
+      - { series: 'up{job="prod",instance="replacement"}', values: _x15 0x10 }
+      - { series: 'kafka_ha_cluster_reachable{job="staging",instance="b"}', values: _x13 1x10 }
+      - { series: 'kafka_ha_cluster_info{job="staging",instance="b",cluster_id="x"}', values: _x13 1x10 }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 16h
+        exp_samples: [{ labels: '{job="prod"}', value: 1 }]
+
+  - name: 'an exporter that moves to another job does not page, although a target of the old job has long been down'
+    interval: 1h
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="old",instance="a"}', values: 1x14 stale }
+      - { series: 'kafka_ha_cluster_info{job="old",instance="a",cluster_id="x"}', values: 1x14 stale }
+      - { series: 'up{job="old",instance="no-exporter"}', values: 0x30 }
+      - { series: 'kafka_ha_cluster_reachable{job="new",instance="b"}', values: _x15 1x15 }
+      - { series: 'kafka_ha_cluster_info{job="new",instance="b",cluster_id="x"}', values: _x15 1x15 }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[30h])
+        eval_time: 30h
+        exp_samples: []
 
   - name: 'a retired cluster that never reported an id stops paging, and the other cluster keeps paging'
     interval: 1h

@@ -326,7 +326,7 @@ tests:
           series: 'kafka_ha_cluster_info{job="other",instance="b",kafka_cluster="shop",cluster_id="y"}',
           values: '_x6 1x30',
         }
-      # If this target vanished instead, the copy would look like a renamed cluster (see exporter.test.yaml).
+      # This target has to be down. If it vanished, the rules would take the copy for a renamed cluster, and not page.
       - { series: 'up{job="copy",instance="a"}', values: '1x4 0x30' }
       - { series: 'kafka_ha_cluster_reachable{job="copy",instance="a",kafka_cluster="pay"}', values: '1x4 stale' }
       - {

@@ -9,25 +9,18 @@ const identified = (range: string): string => `present_over_time(kafka_ha_cluste
 /** The time of a series' last sample within 6 hours. */
 const lastSeen = (metric: string): string => `max_over_time(timestamp(${metric})[6h:30s])`
 /**
- * The times within `range` at which a series was present. It is for long ranges, because `timestamp` in a subquery takes
- * many times the CPU. Without staleness markers, a series stays present for 5 minutes after its last sample.
+ * When each cluster's id was first reported with these labels, to within 30 s, or else 12 hours ago. It uses `time()`,
+ * because `timestamp` in a long subquery takes many times the CPU.
  */
-const presentAt = (metric: string, range: string): string => `(0 * ${metric} + time())[${range}:30s]`
-const lastPresent = (metric: string): string => `max_over_time(${presentAt(metric, '1d')})`
-/** When each cluster's id was first reported with these labels, or else 12 hours ago. */
-const firstSeen = `min by (${cluster}, cluster_id) (min_over_time(${presentAt('kafka_ha_cluster_info{cluster_id!=""}', '12h')}))`
+const firstSeen = `min by (${cluster}, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s]))`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
 /** For how long an exporter that is down is still recognized by its earlier series, whatever its job's name. */
 const remembered = '7d'
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
-/**
- * The clusters that were removed from a fleet. A cluster counts as removed if the last process to list it has since
- * been scraped without it. `lastTime` dates a series, and so sets how long a removal is remembered.
- */
-const removedFromFleet = (lastTime: (metric: string) => string): string =>
-  `topk by (${target}) (1, ${lastTime('kafka_ha_cluster_configured')}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastTime('kafka_ha_clusters')})`
-/** The clusters that were scraped within `range` at an address whose target is down now. */
+/** The clusters that were removed from a fleet: the last process to list the cluster has since been scraped without it. */
+const removedFromFleet = `topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured')}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters')})`
+/** The clusters for which an exporter is down now. An exporter counts if it reported the cluster within `range`. */
 const withTargetDown = (range: string): string => `(${seen(range)} and on (${exporter}, instance) up == 0)`
 
 export const targetRules: readonly Alerting[] = [
@@ -79,13 +72,16 @@ export const targetRules: readonly Alerting[] = [
         # The job was renamed: the same address reports the same cluster id with other labels.
         unless on (${cluster}, instance) (${identified('6h')} and on (instance, cluster_id) ${identified('2m')})
       )
-      # The job was renamed and has a new address: the cluster's old target is not down, and its id has since
-      # appeared with the same kafka_cluster. A clone with the same id, which has been there all along, does not count.
+      # The job was renamed and has a new address: the same cluster id and kafka_cluster appeared under other labels,
+      # over 2 minutes after they first appeared under the old ones. A copy that has existed for 12 hours does not count.
       unless on (${cluster}) (
         ${firstSeen} + 120
         < on (cluster_id, kafka_cluster) group_left ()
         max by (cluster_id, kafka_cluster) (${firstSeen} and on (${cluster}) ${seen('2m')})
+        # It is no rename if an old exporter is down, or if the old job has a new target that is down, such as a
+        # replacement pod that cannot start.
         unless on (${cluster}) ${withTargetDown('6h')}
+        unless on (${exporter}) (up == 0 unless up offset 12h)
       )
       # The cluster was renamed and has a new address: no target of the old name is down, and the same cluster id first
       # appeared in the job under a new name, within 10 minutes of the old name's last scrape.
@@ -100,7 +96,7 @@ export const targetRules: readonly Alerting[] = [
       # The cluster is scraped.
       unless on (${cluster}) ${seen('2m')}
       # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (${target}) (${removedFromFleet(lastSeen)})
+      unless on (${target}) (${removedFromFleet})
       # Prometheus has no target for a fleet's cluster.
       or on (${target}) group by (${cluster}) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (${target}) ${seen('2m')}
@@ -114,16 +110,15 @@ export const targetRules: readonly Alerting[] = [
         unless on (${exporter}, cluster_id) ${identified('6h')}
         unless on (${exporter}) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
+      # The alert has fired for a fleet's cluster, and a process that has a target for it is still down.
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
-        unless on (${target}) (${removedFromFleet(lastPresent)})
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # A cluster that was scraped within 7 days keeps firing only while one of its own targets is down. So removing
-      # its targets ends its alert.
+      # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only
+      # while one of its own targets is down.
       or on (${target}) group by (${cluster}) (
         ${fired('KafkaHaNoExporter')}
         and on (${exporter}) (up == 0 and on (${exporter}, instance) ${fired('KafkaHaExporterDown')})

@@ -1271,13 +1271,16 @@ groups:
               # The job was renamed: the same address reports the same cluster id with other labels.
               unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
             )
-            # The job was renamed and has a new address: the cluster's old target is not down, and its id has since
-            # appeared with the same kafka_cluster. A clone with the same id, which has been there all along, does not count.
+            # The job was renamed and has a new address: the same cluster id and kafka_cluster appeared under other labels,
+            # over 2 minutes after they first appeared under the old ones. A copy that has existed for 12 hours does not count.
             unless on (@cluster@) (
               min by (@cluster@, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{@selector,@cluster_id!=""} + time())[12h:30s])) + 120
               < on (cluster_id, kafka_cluster) group_left ()
               max by (cluster_id, kafka_cluster) (min by (@cluster@, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{@selector,@cluster_id!=""} + time())[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+              # It is no rename if an old exporter is down, or if the old job has a new target that is down, such as a
+              # replacement pod that cannot start.
               unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) up@{selector}@ == 0)
+              unless on (@exporter@) (up@{selector}@ == 0 unless up@{selector}@ offset 12h)
             )
             # The cluster was renamed and has a new address: no target of the old name is down, and the same cluster id first
             # appeared in the job under a new name, within 10 minutes of the old name's last scrape.
@@ -1306,16 +1309,15 @@ groups:
               unless on (@exporter@, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h])
               unless on (@exporter@) present_over_time(kafka_ha_clusters@{selector}@[6h])
             )
-            # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
+            # The alert has fired for a fleet's cluster, and a process that has a target for it is still down.
             or on (@target@) group by (@cluster@) (
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@target@) (up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) up{@selector,@kafka_cluster=""} == 0)
               unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
-              unless on (@target@) (topk by (@target@) (1, max_over_time((0 * kafka_ha_cluster_configured@{selector}@ + time())[1d:30s])) < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time((0 * kafka_ha_clusters@{selector}@ + time())[1d:30s])))
             )
             # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-            # A cluster that was scraped within 7 days keeps firing only while one of its own targets is down. So removing
-            # its targets ends its alert.
+            # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only
+            # while one of its own targets is down.
             or on (@target@) group by (@cluster@) (
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@exporter@) (up@{selector}@ == 0 and on (@exporter@, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
