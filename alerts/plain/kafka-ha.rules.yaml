@@ -788,11 +788,17 @@ groups:
         unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
         unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
       )
-      # The alert has fired for a fleet's cluster, and a process that has a target for it is still down.
+      # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
+        # The cluster was removed: a process came back, and its target for the cluster is gone. This looks back further
+        # than the lookup of the alert, so that a page that has ended does not return.
+        unless on (job, namespace, kafka_cluster) (
+          present_over_time(up{kafka_cluster!=""}[6h5m]) unless up
+          and on (job, namespace, instance) present_over_time(kafka_ha_clusters[6h])
+        )
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
       # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only

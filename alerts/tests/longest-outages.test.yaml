@@ -134,24 +134,25 @@ tests:
         eval_time: 30h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 20 }]
 
-  - name: 'a cluster that is removed from its fleet in a long outage pages until no dead process has a target for it'
+  - name: 'a cluster that is removed from its fleet in a long outage stops paging, although a dead process still has a target for it'
     interval: 1h
     input_series:
-      - { series: 'up{job="k",instance="a"}', values: 1x2 0x27 stale }
+      - { series: 'up{job="k",instance="a"}', values: 1x2 0x200 }
       - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x2 stale }
-      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x27 stale }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x200 }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
-      - { series: 'up{job="k",instance="b"}', values: 1x3 0x16 1x180 }
-      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x3 stale _x16 1x180 }
+      - { series: 'up{job="k",instance="b"}', values: 1x3 0x26 1x170 }
+      - { series: 'up{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 0x26 stale }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x3 stale _x26 1x170 }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 stale }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 stale }
     promql_expr_test:
       - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
         eval_time: 30h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
-      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[19h30m])
-        eval_time: 50h
+      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[169h30m])
+        eval_time: 200h
         exp_samples: []
 
   - name: 'a cluster keeps paging if it moved to a process that died 2 minutes later'
