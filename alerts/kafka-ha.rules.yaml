@@ -843,14 +843,14 @@ groups:
         # The job was renamed: the same address reports the same cluster id with other labels.
         unless on (job, namespace, cluster, kafka_cluster, instance) (present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[2m]))
       )
-      # The job was renamed and has a new address: the same cluster id and kafka_cluster appeared under other labels,
-      # over 2 minutes after they first appeared under the old ones. A copy that has existed for 12 hours does not count.
+      # The job was renamed and has a new address: another job reports the same cluster id and kafka_cluster, and began
+      # to do so over 2 minutes after the old job. If the other job has done so for 12 hours, it watches a copy.
       unless on (job, namespace, cluster, kafka_cluster) (
         min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) + 120
         < on (cluster_id, kafka_cluster) group_left ()
         max by (cluster_id, kafka_cluster) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
-        # It is no rename if an old exporter is down, or if the old job has a new target that is down, such as a
-        # replacement pod that cannot start.
+        # Do not assume a rename if one of the cluster's old exporters is down, or if the old job has a target that is
+        # down and did not exist 12 hours ago, such as a replacement pod that cannot start.
         unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) up == 0)
         unless on (job, namespace) (up == 0 unless up offset 12h)
       )
@@ -867,7 +867,7 @@ groups:
       # The cluster is scraped.
       unless on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
       # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (job, namespace, kafka_cluster) (topk by (job, namespace, kafka_cluster) (1, max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s])) < on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[6h:30s])))
+      unless on (job, namespace, kafka_cluster) (min by (job, namespace, kafka_cluster) ((max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s]) == on (job, namespace, kafka_cluster) group_left () max by (job, namespace, kafka_cluster) (max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s]))) < bool on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[6h:30s]))) == 1)
       # Prometheus has no target for a fleet's cluster.
       or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
@@ -886,12 +886,7 @@ groups:
         present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
         and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
         unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
-        # The cluster was removed: a process came back, and its target for the cluster is gone. This looks back further
-        # than the lookup of the alert, so that a page that has ended does not return.
-        unless on (job, namespace, kafka_cluster) (
-          present_over_time(up{kafka_cluster!=""}[6h5m]) unless up
-          and on (job, namespace, instance) present_over_time(kafka_ha_clusters[6h])
-        )
+        unless on (job, namespace, kafka_cluster) (min by (job, namespace, kafka_cluster) ((max_over_time((0 * present_over_time(kafka_ha_cluster_configured[30s]) + time())[1d:30s]) == on (job, namespace, kafka_cluster) group_left () max by (job, namespace, kafka_cluster) (max_over_time((0 * present_over_time(kafka_ha_cluster_configured[30s]) + time())[1d:30s]))) < bool on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time((0 * present_over_time(kafka_ha_clusters[30s]) + time())[1d:30s]))) == 1)
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
       # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only

@@ -142,16 +142,15 @@ tests:
       - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x200 }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
-      - { series: 'up{job="k",instance="b"}', values: 1x3 0x26 1x170 }
-      - { series: 'up{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 0x26 stale }
-      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x3 stale _x26 1x170 }
+      - { series: 'up{job="k",instance="b"}', values: 1x3 0x16 1x180 }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x3 stale _x16 1x180 }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 stale }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: 1x3 stale }
     promql_expr_test:
       - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
-        eval_time: 30h
+        eval_time: 20h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
-      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[169h30m])
+      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[179h30m])
         eval_time: 200h
         exp_samples: []
 
@@ -186,6 +185,37 @@ tests:
       - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
         eval_time: 9h
         exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
+
+  - name: 'a cluster keeps paging if one process dies with it at the moment at which another drops it'
+    interval: 1h
+    input_series:
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x30 }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="b"}', values: 1x2 0x28 }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="b",kafka_cluster="pay"}', values: 1x2 0x28 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: 1x2 stale }
+    promql_expr_test:
+      - expr: sum by (kafka_cluster) (count_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[24h30m]))
+        eval_time: 30h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 25 }]
+
+  - name: 'a cluster keeps paging if the process from which it had moved comes back without it'
+    interval: 1h
+    input_series:
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x2 stale _x10 1x16 }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 0x10 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x2 stale }
+      - { series: 'up{job="k",instance="b"}', values: 1x4 0x26 }
+      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x4 stale }
+      - { series: 'up{job="k",instance="b",kafka_cluster="pay"}', values: _x3 1x1 0x26 }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: _x3 1x1 stale }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: _x3 1x1 stale }
+    promql_expr_test:
+      - expr: sum by (kafka_cluster) (count_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[22h30m]))
+        eval_time: 30h
+        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 23 }]
 
   - name: 'a replacement pod that never responds pages, although a copy of the cluster was added an hour before'
     interval: 1h

@@ -9,18 +9,29 @@ const identified = (range: string): string => `present_over_time(kafka_ha_cluste
 /** The time of a series' last sample within 6 hours. */
 const lastSeen = (metric: string): string => `max_over_time(timestamp(${metric})[6h:30s])`
 /**
- * When each cluster's id was first reported with these labels, to within 30 s, or else 12 hours ago. It uses `time()`,
- * because `timestamp` in a long subquery takes many times the CPU.
+ * The time of a series' last sample within a day, rounded up to 30 s. It uses `time()`, because `timestamp` in a long
+ * subquery takes many times the CPU.
  */
+const lastStep = (metric: string): string => `max_over_time((0 * present_over_time(${metric}[30s]) + time())[1d:30s])`
+/** When each cluster first reported its id under its labels. Any time before the last 12 hours counts as 12 hours ago. */
 const firstSeen = `min by (${cluster}, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s]))`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
 /** For how long an exporter that is down is still recognized by its earlier series, whatever its job's name. */
 const remembered = '7d'
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
-/** The clusters that were removed from a fleet: the last process to list the cluster has since been scraped without it. */
-const removedFromFleet = `topk by (${target}) (1, ${lastSeen('kafka_ha_cluster_configured')}) < on (${exporter}, instance) group_left () max by (${exporter}, instance) (${lastSeen('kafka_ha_clusters')})`
-/** The clusters for which an exporter is down now. An exporter counts if it reported the cluster within `range`. */
+/**
+ * The clusters that were removed from a fleet: the last process to list the cluster has since been scraped without it.
+ * If several processes listed it last, that must be true of each. `lastTime` builds the query for the time of a
+ * metric's last sample, and that query's range limits how long a removal is remembered.
+ */
+function removedFromFleet(lastTime: (metric: string) => string): string {
+  const listed = lastTime('kafka_ha_cluster_configured')
+  const listedLast = `${listed} == on (${target}) group_left () max by (${target}) (${listed})`
+  const scraped = `max by (${exporter}, instance) (${lastTime('kafka_ha_clusters')})`
+  return `min by (${target}) ((${listedLast}) < bool on (${exporter}, instance) group_left () ${scraped}) == 1`
+}
+/** The clusters that were reported within `range` by an exporter that is now down. */
 const withTargetDown = (range: string): string => `(${seen(range)} and on (${exporter}, instance) up == 0)`
 
 export const targetRules: readonly Alerting[] = [
@@ -72,14 +83,14 @@ export const targetRules: readonly Alerting[] = [
         # The job was renamed: the same address reports the same cluster id with other labels.
         unless on (${cluster}, instance) (${identified('6h')} and on (instance, cluster_id) ${identified('2m')})
       )
-      # The job was renamed and has a new address: the same cluster id and kafka_cluster appeared under other labels,
-      # over 2 minutes after they first appeared under the old ones. A copy that has existed for 12 hours does not count.
+      # The job was renamed and has a new address: another job reports the same cluster id and kafka_cluster, and began
+      # to do so over 2 minutes after the old job. If the other job has done so for 12 hours, it watches a copy.
       unless on (${cluster}) (
         ${firstSeen} + 120
         < on (cluster_id, kafka_cluster) group_left ()
         max by (cluster_id, kafka_cluster) (${firstSeen} and on (${cluster}) ${seen('2m')})
-        # It is no rename if an old exporter is down, or if the old job has a new target that is down, such as a
-        # replacement pod that cannot start.
+        # Do not assume a rename if one of the cluster's old exporters is down, or if the old job has a target that is
+        # down and did not exist 12 hours ago, such as a replacement pod that cannot start.
         unless on (${cluster}) ${withTargetDown('6h')}
         unless on (${exporter}) (up == 0 unless up offset 12h)
       )
@@ -96,7 +107,7 @@ export const targetRules: readonly Alerting[] = [
       # The cluster is scraped.
       unless on (${cluster}) ${seen('2m')}
       # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (${target}) (${removedFromFleet})
+      unless on (${target}) (${removedFromFleet(lastSeen)})
       # Prometheus has no target for a fleet's cluster.
       or on (${target}) group by (${cluster}) (
         kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (${target}) ${seen('2m')}
@@ -115,12 +126,7 @@ export const targetRules: readonly Alerting[] = [
         ${fired('KafkaHaNoExporter')}
         and on (${target}) (up{kafka_cluster!=""} and on (${exporter}, instance) up{kafka_cluster=""} == 0)
         unless on (${target}) ${seen('6h')}
-        # The cluster was removed: a process came back, and its target for the cluster is gone. This looks back further
-        # than the lookup of the alert, so that a page that has ended does not return.
-        unless on (${target}) (
-          present_over_time(up{kafka_cluster!=""}[6h5m]) unless up
-          and on (${exporter}, instance) present_over_time(kafka_ha_clusters[6h])
-        )
+        unless on (${target}) (${removedFromFleet(lastStep)})
       )
       # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
       # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only

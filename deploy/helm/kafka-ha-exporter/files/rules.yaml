@@ -1271,14 +1271,14 @@ groups:
               # The job was renamed: the same address reports the same cluster id with other labels.
               unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
             )
-            # The job was renamed and has a new address: the same cluster id and kafka_cluster appeared under other labels,
-            # over 2 minutes after they first appeared under the old ones. A copy that has existed for 12 hours does not count.
+            # The job was renamed and has a new address: another job reports the same cluster id and kafka_cluster, and began
+            # to do so over 2 minutes after the old job. If the other job has done so for 12 hours, it watches a copy.
             unless on (@cluster@) (
               min by (@cluster@, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{@selector,@cluster_id!=""} + time())[12h:30s])) + 120
               < on (cluster_id, kafka_cluster) group_left ()
               max by (cluster_id, kafka_cluster) (min by (@cluster@, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{@selector,@cluster_id!=""} + time())[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
-              # It is no rename if an old exporter is down, or if the old job has a new target that is down, such as a
-              # replacement pod that cannot start.
+              # Do not assume a rename if one of the cluster's old exporters is down, or if the old job has a target that is
+              # down and did not exist 12 hours ago, such as a replacement pod that cannot start.
               unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) up@{selector}@ == 0)
               unless on (@exporter@) (up@{selector}@ == 0 unless up@{selector}@ offset 12h)
             )
@@ -1295,7 +1295,7 @@ groups:
             # The cluster is scraped.
             unless on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
             # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-            unless on (@target@) (topk by (@target@) (1, max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s])) < on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[6h:30s])))
+            unless on (@target@) (min by (@target@) ((max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s]) == on (@target@) group_left () max by (@target@) (max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s]))) < bool on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[6h:30s]))) == 1)
             # Prometheus has no target for a fleet's cluster.
             or on (@target@) group by (@cluster@) (
               kafka_ha_cluster_configured@{selector}@ and kafka_ha_cluster_configured@{selector}@ offset 2m unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
@@ -1314,12 +1314,7 @@ groups:
               present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
               and on (@target@) (up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) up{@selector,@kafka_cluster=""} == 0)
               unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
-              # The cluster was removed: a process came back, and its target for the cluster is gone. This looks back further
-              # than the lookup of the alert, so that a page that has ended does not return.
-              unless on (@target@) (
-                present_over_time(up{@selector,@kafka_cluster!=""}[6h5m]) unless up@{selector}@
-                and on (@exporter@, instance) present_over_time(kafka_ha_clusters@{selector}@[6h])
-              )
+              unless on (@target@) (min by (@target@) ((max_over_time((0 * present_over_time(kafka_ha_cluster_configured@{selector}@[30s]) + time())[1d:30s]) == on (@target@) group_left () max by (@target@) (max_over_time((0 * present_over_time(kafka_ha_cluster_configured@{selector}@[30s]) + time())[1d:30s]))) < bool on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time((0 * present_over_time(kafka_ha_clusters@{selector}@[30s]) + time())[1d:30s]))) == 1)
             )
             # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
             # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only
