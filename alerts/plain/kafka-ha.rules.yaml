@@ -705,14 +705,14 @@ groups:
 
 - name: kafka-ha-exporter
   rules:
-  # Fires when a target is down that had the series of an exporter within a week, or has kafka-ha in its job name.
+  # Fires when a target is down that had the series of an exporter within a week, or whose job is named after the exporter.
   # It then fires for as long as the target is down.
   # The first "unless" leaves out the target of a fleet's cluster while its process is down or does not list it.
   # The second allows 15 minutes during the cluster's maintenance, which may also stop the exporter's host.
   - alert: KafkaHaExporterDown
     expr: |-
       up == 0 and on (job, namespace, instance) (
-        present_over_time(kafka_ha_cluster_reachable[7d]) or up{job=~".*kafka-ha.*"}
+        present_over_time(kafka_ha_cluster_reachable[7d]) or up{job=~"(.*/)?kafka-ha|.*kafka-ha-exporter.*"}
         or present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h])
       )
       unless (
@@ -733,84 +733,25 @@ groups:
   - alert: KafkaHaNoExporter
     expr: |-
       group by (job, namespace, cluster, kafka_cluster) (
-        present_over_time(kafka_ha_cluster_reachable[6h])
-        # The exporter has been given a kafka_cluster, on the same target.
-        unless (present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
-        # It has been given a kafka_cluster, on a new target with the same cluster id.
-        unless on (job, namespace, cluster, kafka_cluster, instance) (
-          present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h]) and on (job, namespace, cluster_id)
-          (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
-        )
-        # It has been given a kafka_cluster before it had ever read a cluster id.
-        unless (
-          present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h])
-          unless on (job, namespace, cluster, kafka_cluster, instance) present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h])
-          and on (job, namespace) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
-        )
-        # The job was renamed: the same address reports the same cluster id with other labels.
+        # The cluster was scraped within 6 hours, or within 7 days by a target that is now down.
+        (present_over_time(kafka_ha_cluster_reachable[6h]) or present_over_time(kafka_ha_cluster_reachable[7d]) and on (job, namespace, instance) up == 0)
+        # A running fleet lists its clusters itself. The same address with the same cluster id is a rename.
+        unless on (job, namespace, instance) present_over_time(kafka_ha_clusters[2m])
         unless on (job, namespace, cluster, kafka_cluster, instance) (present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[2m]))
+        # Or a running fleet lists the cluster.
+        or kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
       )
-      # The job was renamed and has a new address: another job reports the same cluster id and kafka_cluster, and began
-      # to do so over 2 minutes after the old job. If the other job has done so for 12 hours, it watches a copy.
-      unless on (job, namespace, cluster, kafka_cluster) (
-        min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) + 120
-        < on (cluster_id, kafka_cluster) group_left ()
-        max by (cluster_id, kafka_cluster) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
-        # Do not assume a rename if one of the cluster's old exporters is down, or if the old job has a target that is
-        # down and did not exist 12 hours ago, such as a replacement pod that cannot start.
-        unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) up == 0)
-        unless on (job, namespace) (up == 0 unless up offset 12h)
-      )
-      # The cluster was renamed and has a new address: no target of the old name is down, and the same cluster id first
-      # appeared in the job under a new name, within 10 minutes of the old name's last scrape.
-      unless on (job, namespace, cluster, kafka_cluster) (
-        abs(
-          max by (job, namespace, cluster, kafka_cluster, cluster_id) (max_over_time(timestamp(kafka_ha_cluster_info{cluster_id!=""})[6h:30s]))
-          - on (job, namespace, cluster_id) group_left ()
-          max by (job, namespace, cluster_id) (min by (job, namespace, cluster, kafka_cluster, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{cluster_id!=""} + time())[12h:30s])) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
-        ) < 600
-        unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) up == 0)
-      )
-      # The cluster is scraped.
+      # But the cluster is not scraped now.
       unless on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
-      # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-      unless on (job, namespace, kafka_cluster) (min by (job, namespace, kafka_cluster) ((max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s]) == on (job, namespace, kafka_cluster) group_left () max by (job, namespace, kafka_cluster) (max_over_time(timestamp(kafka_ha_cluster_configured)[6h:30s]))) < bool on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time(timestamp(kafka_ha_clusters)[6h:30s]))) == 1)
-      # Prometheus has no target for a fleet's cluster.
-      or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
-        kafka_ha_cluster_configured and kafka_ha_cluster_configured offset 2m unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
-      )
-      # The cluster's exporters have been down for over 6 hours, and their targets still exist. A cluster that has been
-      # renamed or removed from a running fleet does not count.
-      or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
-        present_over_time(kafka_ha_cluster_info{cluster_id!=""}[7d]) and on (job, namespace, instance) up == 0
-        unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
-        unless on (job, namespace, instance) present_over_time(kafka_ha_cluster_reachable[6h])
-        unless on (job, namespace, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h])
-        unless on (job, namespace) present_over_time(kafka_ha_clusters[6h])
-      )
-      # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
-      or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
-        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
-        and on (job, namespace, kafka_cluster) (up{kafka_cluster!=""} and on (job, namespace, instance) up{kafka_cluster=""} == 0)
-        unless on (job, namespace, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[6h])
-        unless on (job, namespace, kafka_cluster) (min by (job, namespace, kafka_cluster) ((max_over_time((0 * present_over_time(kafka_ha_cluster_configured[30s]) + time())[1d:30s]) == on (job, namespace, kafka_cluster) group_left () max by (job, namespace, kafka_cluster) (max_over_time((0 * present_over_time(kafka_ha_cluster_configured[30s]) + time())[1d:30s]))) < bool on (job, namespace, instance) group_left () max by (job, namespace, instance) (max_over_time((0 * present_over_time(kafka_ha_clusters[30s]) + time())[1d:30s]))) == 1)
-      )
-      # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-      # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only
-      # while one of its own targets is down.
-      or on (job, namespace, kafka_cluster) group by (job, namespace, cluster, kafka_cluster) (
-        present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
-        and on (job, namespace) (up == 0 and on (job, namespace, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
-        unless on (job, namespace) (present_over_time(kafka_ha_cluster_reachable[6h]) or present_over_time(kafka_ha_clusters[6h]))
-        unless on (job, namespace, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[7d]) unless on (job, namespace, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[7d]) and on (job, namespace, instance) up == 0))
-      )
-      # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
-      or on (job, namespace) max by (job, namespace) (up{job=~".*kafka-ha.*"} and up offset 2m) == 0 unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
+      # Or a job is named after the exporter, and all its targets have been down for 6 hours, or from the start.
+      or on (job, namespace) max by (job, namespace) (up{job=~"(.*/)?kafka-ha|.*kafka-ha-exporter.*"} and up offset 2m) == 0 unless on (job, namespace) present_over_time(kafka_ha_cluster_reachable[6h])
     for: 1m
     labels: *critical-exporter
     annotations:
       summary: No exporter is watching the cluster.
       description: Prometheus cannot scrape any exporter of {{ or $labels.kafka_cluster $labels.cluster $labels.job }}. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape.
+      runbook_url: |-
+        {{ range printf "topk(1, 2 * kafka_ha_runbook_info{job=%q,namespace=%q} or last_over_time(kafka_ha_runbook_info{job=%q,namespace=%q}[7d]))" $labels.job (or $labels.namespace "") $labels.job (or $labels.namespace "") | query }}{{ .Labels.url }}#kafkahanoexporter{{ end }}
 
   # Fires when an exporter is scraped, but the series that these rules read are missing.
   - alert: KafkaHaNoDecisions

@@ -220,6 +220,7 @@ tests:
             exp_annotations:
               summary: No exporter is watching the cluster.
               description: "Prometheus cannot scrape any exporter of pay. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape."
+              runbook_url: ''
       - { eval_time: 6m, alertname: KafkaHaNoExporter }
 
   - name: 'KafkaHaNoExporter: silent for a renamed job, but not for another cluster with the same id'
@@ -236,91 +237,43 @@ tests:
         eval_time: 6m
         exp_samples: [{ labels: '{job="clone"}', value: 1 }]
 
-  - name: 'KafkaHaNoExporter: silent for a job that is renamed and moved, unless its old target is down'
+  - name: 'KafkaHaNoExporter: links to the runbook of a running exporter of the job, or else of an earlier one'
     interval: 1m
     input_series:
-      - { series: 'kafka_ha_cluster_reachable{job="old",instance="a"}', values: '1x20 stale' }
-      - { series: 'kafka_ha_cluster_info{job="old",instance="a",cluster_id="x"}', values: '1x20 stale' }
-      - { series: 'kafka_ha_cluster_reachable{job="new",instance="b"}', values: '_x15 1x400' }
-      - { series: 'kafka_ha_cluster_info{job="new",instance="b",cluster_id="x"}', values: '_x15 1x400' }
-      - { series: 'up{job="dead",instance="c"}', values: '1x20 0x400' }
-      - { series: 'kafka_ha_cluster_reachable{job="dead",instance="c"}', values: '1x20 stale' }
-      - { series: 'kafka_ha_cluster_info{job="dead",instance="c",cluster_id="x"}', values: '1x20 stale' }
-      # The new job's own exporter disappears.
-      - { series: 'kafka_ha_cluster_reachable{job="first",instance="d"}', values: '1x10 stale' }
-      - { series: 'kafka_ha_cluster_info{job="first",instance="d",cluster_id="y"}', values: '1x10 stale' }
-      - { series: 'kafka_ha_cluster_reachable{job="second",instance="e"}', values: '_x11 1x20 stale' }
-      - { series: 'kafka_ha_cluster_info{job="second",instance="e",cluster_id="y"}', values: '_x11 1x20 stale' }
-    promql_expr_test:
-      - expr: count by (job) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
-        eval_time: 28m
-        exp_samples: [{ labels: '{job="dead"}', value: 1 }]
-      - expr: count by (job) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing",job=~"old|second"})
-        eval_time: 40m
-        exp_samples: [{ labels: '{job="second"}', value: 1 }]
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: '1x3 stale' }
+      - { series: 'kafka_ha_runbook_info{job="k",instance="a",url="http://a/runbook"}', values: '1x3 stale' }
+      - { series: 'kafka_ha_runbook_info{job="k",instance="b",url="http://b/runbook"}', values: '1x10' }
+      - { series: 'kafka_ha_cluster_reachable{job="alone",instance="c"}', values: '1x3 stale' }
+      - { series: 'kafka_ha_runbook_info{job="alone",instance="c",url="http://c/runbook"}', values: '1x3 stale' }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: KafkaHaNoExporter
+        exp_alerts:
+          - exp_labels: { severity: critical, component: exporter, job: k, kafka_cluster: pay }
+            exp_annotations:
+              summary: No exporter is watching the cluster.
+              description: "Prometheus cannot scrape any exporter of pay. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape."
+              runbook_url: http://b/runbook#kafkahanoexporter
+          - exp_labels: { severity: critical, component: exporter, job: alone }
+            exp_annotations:
+              summary: No exporter is watching the cluster.
+              description: "Prometheus cannot scrape any exporter of alone. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape."
+              runbook_url: http://c/runbook#kafkahanoexporter
 
-  - name: 'KafkaHaNoExporter: silent for a cluster that is renamed and moved, but not for a copy of it'
+  - name: 'a job that has never had an exporter alerts only if it is named after the exporter'
     interval: 1m
     input_series:
-      # A pod is replaced by one with another kafka_cluster.
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="renamed"}', values: '1x20 stale' }
-      - series: kafka_ha_cluster_info{job="k",instance="a",kafka_cluster="renamed",cluster_id="1"}
-        values: 1x20 stale
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="new-name"}', values: '_x21 1x30' }
-      - series: kafka_ha_cluster_info{job="k",instance="b",kafka_cluster="new-name",cluster_id="1"}
-        values: _x21 1x30
-      # The copy appears 15 minutes before the original's target vanishes.
-      - {
-          series: 'kafka_ha_cluster_reachable{job="k",instance="c",kafka_cluster="copied-before"}',
-          values: '1x20 stale',
-        }
-      - series: kafka_ha_cluster_info{job="k",instance="c",kafka_cluster="copied-before",cluster_id="2"}
-        values: 1x20 stale
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="d",kafka_cluster="early-copy"}', values: '_x5 1x50' }
-      - series: kafka_ha_cluster_info{job="k",instance="d",kafka_cluster="early-copy",cluster_id="2"}
-        values: _x5 1x50
-      # The copy appears 15 minutes afterwards.
-      - {
-          series: 'kafka_ha_cluster_reachable{job="k",instance="e",kafka_cluster="copied-after"}',
-          values: '1x20 stale',
-        }
-      - series: kafka_ha_cluster_info{job="k",instance="e",kafka_cluster="copied-after",cluster_id="3"}
-        values: 1x20 stale
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="f",kafka_cluster="late-copy"}', values: '_x35 1x20' }
-      - series: kafka_ha_cluster_info{job="k",instance="f",kafka_cluster="late-copy",cluster_id="3"}
-        values: _x35 1x20
-      # The copy appears at once, but the original's target is down.
-      - { series: 'up{job="k",instance="g"}', values: '1x20 0x30' }
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="g",kafka_cluster="down"}', values: '1x20 stale' }
-      - series: kafka_ha_cluster_info{job="k",instance="g",kafka_cluster="down",cluster_id="4"}
-        values: 1x20 stale
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="h",kafka_cluster="prompt-copy"}', values: '_x21 1x30' }
-      - series: kafka_ha_cluster_info{job="k",instance="h",kafka_cluster="prompt-copy",cluster_id="4"}
-        values: _x21 1x30
-      # The copy appears at once, in another job.
-      - {
-          series: 'kafka_ha_cluster_reachable{job="k",instance="i",kafka_cluster="copied-elsewhere"}',
-          values: '1x20 stale',
-        }
-      - series: kafka_ha_cluster_info{job="k",instance="i",kafka_cluster="copied-elsewhere",cluster_id="5"}
-        values: 1x20 stale
-      - {
-          series: 'kafka_ha_cluster_reachable{job="staging",instance="j",kafka_cluster="other-copy"}',
-          values: '_x21 1x30',
-        }
-      - series: kafka_ha_cluster_info{job="staging",instance="j",kafka_cluster="other-copy",cluster_id="5"}
-        values: _x21 1x30
+      - { series: 'up{job="monitoring/kafka-ha",instance="a"}', values: '0x5' }
+      - { series: 'up{job="prod-kafka-ha-exporter-eu",instance="b"}', values: '0x5' }
+      - { series: 'up{job="order-kafka-handler",instance="c"}', values: '0x5' }
+      - { series: 'up{job="kafka-haproxy",instance="d"}', values: '0x5' }
+      - { series: 'up{job="kafka-ha-jmx",instance="e"}', values: '0x5' }
     promql_expr_test:
-      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter",kafka_cluster="renamed"}[45m])
-        eval_time: 45m
-        exp_samples: []
-      - expr: count by (kafka_cluster) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
-        eval_time: 45m
+      - expr: count by (job) (ALERTS{alertstate="firing",alertname=~"KafkaHa(NoExporter|ExporterDown)"})
+        eval_time: 5m
         exp_samples:
-          - { labels: '{kafka_cluster="copied-before"}', value: 1 }
-          - { labels: '{kafka_cluster="copied-after"}', value: 1 }
-          - { labels: '{kafka_cluster="down"}', value: 1 }
-          - { labels: '{kafka_cluster="copied-elsewhere"}', value: 1 }
+          - { labels: '{job="monitoring/kafka-ha"}', value: 2 }
+          - { labels: '{job="prod-kafka-ha-exporter-eu"}', value: 2 }
 
   - name: 'KafkaHaNoExporter: fires once if no exporter of a job has ever responded'
     interval: 15s

@@ -201,6 +201,7 @@ tests:
             exp_annotations:
               summary: No exporter is watching the cluster.
               description: "Prometheus cannot scrape any exporter of pay. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape."
+              runbook_url: ''
 
   - name: 'an added cluster raises no alert, whether its target comes 2 minutes early or late'
     interval: 15s
@@ -222,31 +223,24 @@ tests:
         eval_time: 10m
         exp_samples: []
 
-  - name: 'a removed cluster raises no alert, even if its target stays and its process is replaced'
+  - name: 'a removed cluster raises no alert, even if its target stays, and neither does one with the label cluster'
     interval: 15s
     input_series:
-      - { series: 'up{job="k",instance="a"}', values: '1x20 stale' }
-      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: '1x20 stale' }
-      - { series: 'up{job="k",instance="a",kafka_cluster="shop"}', values: '1x20 stale' }
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="shop"}', values: '1x20 stale' }
-      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="shop"}', values: '1x20 stale' }
-      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: '1x3 0x16 stale' }
+      - { series: 'up{job="k",instance="a"}', values: '1x40' }
+      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: '1x40' }
+      - { series: 'up{job="k",instance="a",kafka_cluster="shop"}', values: '1x40' }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="shop",cluster="eu"}', values: '1x40' }
+      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="shop"}', values: '1x40' }
+      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: '1x3 0x36' }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: '1x3 stale' }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: '1x3 stale' }
-      - { series: 'up{job="k",instance="b"}', values: '_x21 1x80' }
-      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: '_x21 1x80' }
-      - { series: 'up{job="k",instance="b",kafka_cluster="shop"}', values: '_x21 1x80' }
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: '_x21 1x80' }
-      - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="shop"}', values: '_x21 1x80' }
-      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="shop"}
-        values: 0x20 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="shop",cluster="eu"}
+        values: '0x40'
       - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
         values: 0x3 stale
-      - series: kafka_ha_alert_firing_series{job="k",instance="b",kafka_cluster="shop"}
-        values: _x21 0x80
     promql_expr_test:
-      - expr: count by (alertname, kafka_cluster) (count_over_time(ALERTS{alertstate="firing"}[20m]))
-        eval_time: 20m
+      - expr: count by (alertname, kafka_cluster) (count_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
         exp_samples: []
 
   - name: 'the alerts of a removed cluster resolve within 5 minutes'

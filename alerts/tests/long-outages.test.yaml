@@ -82,27 +82,6 @@ tests:
         exp_samples:
           - { labels: '{alertname="KafkaHaExporterDown",job="k"}', value: 1 }
 
-  - name: 'a cluster that was renamed beside an exporter that stays down does not page after 6 hours'
-    interval: 1m
-    input_series:
-      - series: up{job="k",instance="a"}
-        values: 1x10 0x420
-      - series: kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x10 stale
-      - series: kafka_ha_cluster_info{job="k",instance="a",kafka_cluster="pay",cluster_id="p"}
-        values: 1x10 stale
-      - series: up{job="k",instance="b"}
-        values: 1x430
-      - series: kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="payments"}
-        values: 1x430
-      - series: kafka_ha_cluster_info{job="k",instance="b",kafka_cluster="payments",cluster_id="p"}
-        values: 1x430
-    promql_expr_test:
-      - expr: count by (alertname, job, kafka_cluster) (ALERTS{alertstate="firing",alertname=~"KafkaHa(NoExporter|ExporterDown)"})
-        eval_time: 7h
-        exp_samples:
-          - { labels: '{alertname="KafkaHaExporterDown",job="k"}', value: 1 }
-
   - name: "a fleet's process that stays down remains one warning"
     interval: 1m
     input_series:
@@ -119,24 +98,3 @@ tests:
         eval_time: 7h
         exp_samples:
           - { labels: '{job="k"}', value: 1 }
-
-  - name: 'a page that ended, because a process of the fleet came back without the cluster, does not return'
-    interval: 1m
-    input_series:
-      - { series: 'up{job="k",instance="a"}', values: 1x10 0x420 }
-      - { series: 'kafka_ha_clusters{job="k",instance="a"}', values: 1x10 stale }
-      - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: 1x10 0x420 }
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: 1x10 stale }
-      - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: 1x10 stale }
-      - { series: 'up{job="k",instance="b"}', values: 1x20 0x10 1x400 }
-      - { series: 'kafka_ha_clusters{job="k",instance="b"}', values: 1x20 stale _x10 1x400 }
-      - { series: 'up{job="k",instance="b",kafka_cluster="pay"}', values: 1x20 0x10 stale }
-      - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: 1x20 stale }
-      - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: 1x20 stale }
-    promql_expr_test:
-      - expr: count by (kafka_cluster) (ALERTS{alertstate="firing",alertname="KafkaHaNoExporter"})
-        eval_time: 30m
-        exp_samples: [{ labels: '{kafka_cluster="pay"}', value: 1 }]
-      - expr: count_over_time(ALERTS{alertname="KafkaHaNoExporter"}[6h])
-        eval_time: 7h
-        exp_samples: []

@@ -299,19 +299,14 @@ tests:
               group_url: ''
               runbook_url: ''
 
-  - name: 'naming a cluster pages nobody, on the same target or on a new pod'
+  - name: 'naming a cluster does not page if the exporter keeps its address'
     interval: 30s
     input_series:
-      - { series: 'kafka_ha_cluster_reachable{job="same",instance="a"}', values: '1x4 stale' }
-      - { series: 'kafka_ha_cluster_reachable{job="same",instance="a",kafka_cluster="shop"}', values: '_x6 1x30' }
-      - { series: 'kafka_ha_cluster_reachable{job="pod",instance="wrong-password"}', values: '0 stale' }
-      - { series: 'kafka_ha_cluster_reachable{job="pod",instance="a"}', values: '1x4 stale' }
-      - { series: 'kafka_ha_cluster_info{job="pod",instance="a",cluster_id="x"}', values: '1x4 stale' }
-      - { series: 'kafka_ha_cluster_reachable{job="pod",instance="b",kafka_cluster="shop"}', values: '_x6 1x30' }
-      - {
-          series: 'kafka_ha_cluster_info{job="pod",instance="b",kafka_cluster="shop",cluster_id="x"}',
-          values: '_x6 1x30',
-        }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_info{job="k",instance="a",cluster_id="x"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="shop"}', values: '_x6 1x30' }
+      - series: kafka_ha_cluster_info{job="k",instance="a",kafka_cluster="shop",cluster_id="x"}
+        values: _x6 1x30
     promql_expr_test:
       - { expr: 'present_over_time(ALERTS{alertname="KafkaHaNoExporter"}[10m])', eval_time: 10m, exp_samples: [] }
 
@@ -326,8 +321,6 @@ tests:
           series: 'kafka_ha_cluster_info{job="other",instance="b",kafka_cluster="shop",cluster_id="y"}',
           values: '_x6 1x30',
         }
-      # This target has to be down. If it vanished, the rules would take the copy for a renamed cluster, and not page.
-      - { series: 'up{job="copy",instance="a"}', values: '1x4 0x30' }
       - { series: 'kafka_ha_cluster_reachable{job="copy",instance="a",kafka_cluster="pay"}', values: '1x4 stale' }
       - {
           series: 'kafka_ha_cluster_info{job="copy",instance="a",kafka_cluster="pay",cluster_id="x"}',

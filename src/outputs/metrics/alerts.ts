@@ -98,6 +98,15 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
       ['text_id'],
       (state) => withReplaced(state).map(({ id, trueAt }) => series({ text_id: id }, Math.floor(trueAt / 1_000))),
     ),
+    gauge(
+      'kafka_ha_runbook_info',
+      `1, with the URL of this exporter's runbook, to which KafkaHaNoExporter links. Needs --web.external-url. ${aggregation.none}`,
+      ['url'],
+      () => {
+        const [url, ...rest] = piecesOf(exporterState().runbookUrl ?? '')
+        return url === undefined || rest.length > 0 ? [] : [series({ url }, 1)]
+      },
+    ),
   ]
 }
 

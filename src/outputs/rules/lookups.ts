@@ -46,3 +46,14 @@ export const lookups = {
  * from --kafka.labels.
  */
 export const watchedClusters = `{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}`
+
+/**
+ * A template for the link to an alert's runbook while the cluster's own exporters are not scraped. It prefers a running
+ * exporter of the same job. Otherwise it links to an earlier one, which responds if only the scrape has failed.
+ */
+export function runbookOfJob(alert: string): string {
+  const info = 'kafka_ha_runbook_info{job=%q,namespace=%q}'
+  const labels = '$labels.job (or $labels.namespace "")'
+  const query = `topk(1, 2 * ${info} or last_over_time(${info}[7d]))`
+  return `{{ range printf "${query}" ${labels} ${labels} | query }}{{ .Labels.url }}#${alert.toLowerCase()}{{ end }}`
+}

@@ -86,7 +86,7 @@ export function ruleFileOf(groups: readonly RuleGroup[], settings: RuleSettings,
   }
   const labelsNode = (labels: Texts): Node => sharedNode(labels, anchorOf(labels), true)
   const annotationsNode = (annotations: Texts): object => {
-    const isShared = ([name, text]: [string, string]): boolean => name !== 'description' && isLookup(text)
+    const isShared = ([name, text]: [string, string]): boolean => name !== 'description' && text.includes('$value')
     const [shared, own] = [
       Object.entries(annotations).filter(isShared),
       Object.entries(annotations).filter((each) => !isShared(each)),

@@ -21,10 +21,7 @@ export interface Alerting extends Common {
   /** Line breaks become spaces. */
   readonly description: string
   readonly moreAnnotations?: Readonly<Record<string, string>>
-  /**
-   * The annotation `runbook_url` if the user sets no runbook. The alerts about an exporter have none, because the
-   * exporter serves the runbook, and may be down.
-   */
+  /** The annotation `runbook_url` if the user sets no runbook. */
   readonly defaultRunbookUrl?: string
 }
 

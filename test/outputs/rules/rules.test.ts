@@ -57,7 +57,13 @@ describe('the rules', () => {
 
   it('read ALERTS only to keep firing an alert that began because series were gone', () => {
     const readers = rules.filter(({ expr }) => expr.includes('ALERTS')).map(({ alert }) => alert)
-    expect(readers.toSorted()).toEqual(['KafkaHaExporterDown', 'KafkaHaGroupHistoryLost', 'KafkaHaNoExporter'])
+    expect(readers.toSorted()).toEqual(['KafkaHaExporterDown', 'KafkaHaGroupHistoryLost'])
+  })
+
+  it('keep KafkaHaNoExporter short enough to review, and without a subquery', () => {
+    const expr = rules.find(({ alert }) => alert === 'KafkaHaNoExporter')?.expr
+    expect(expr?.split('\n').length).toBeLessThanOrEqual(15)
+    expect(expr).not.toMatch(/\[\w+:\w*\]/)
   })
 
   it('are the plain rules with two more lines for each alert that the exporter decides', () => {

@@ -1234,7 +1234,7 @@ groups:
         - alert: KafkaHaExporterDown
           expr: |-
             up@{selector}@ == 0 and on (@exporter@, instance) (
-              present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) or up{@selector,@job=~".*kafka-ha.*"}
+              present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) or up{@selector,@job=~"(.*/)?kafka-ha|.*kafka-ha-exporter.*"}
               or present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h])
             )
             unless (
@@ -1254,79 +1254,18 @@ groups:
         - alert: KafkaHaNoExporter
           expr: |-
             group by (@cluster@) (
-              present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
-              # The exporter has been given a kafka_cluster, on the same target.
-              unless (present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
-              # It has been given a kafka_cluster, on a new target with the same cluster id.
-              unless on (@cluster@, instance) (
-                present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h]) and on (@exporter@, cluster_id)
-                (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster!=""}[6h]) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
-              )
-              # It has been given a kafka_cluster before it had ever read a cluster id.
-              unless (
-                present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h])
-                unless on (@cluster@, instance) present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h])
-                and on (@exporter@) present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster!=""}[2m])
-              )
-              # The job was renamed: the same address reports the same cluster id with other labels.
+              # The cluster was scraped within 6 hours, or within 7 days by a target that is now down.
+              (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) or present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) and on (@exporter@, instance) up@{selector}@ == 0)
+              # A running fleet lists its clusters itself. The same address with the same cluster id is a rename.
+              unless on (@exporter@, instance) present_over_time(kafka_ha_clusters@{selector}@[2m])
               unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
+              # Or a running fleet lists the cluster.
+              or kafka_ha_cluster_configured@{selector}@ and kafka_ha_cluster_configured@{selector}@ offset 2m unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
             )
-            # The job was renamed and has a new address: another job reports the same cluster id and kafka_cluster, and began
-            # to do so over 2 minutes after the old job. If the other job has done so for 12 hours, it watches a copy.
-            unless on (@cluster@) (
-              min by (@cluster@, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{@selector,@cluster_id!=""} + time())[12h:30s])) + 120
-              < on (cluster_id, kafka_cluster) group_left ()
-              max by (cluster_id, kafka_cluster) (min by (@cluster@, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{@selector,@cluster_id!=""} + time())[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
-              # Do not assume a rename if one of the cluster's old exporters is down, or if the old job has a target that is
-              # down and did not exist 12 hours ago, such as a replacement pod that cannot start.
-              unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) up@{selector}@ == 0)
-              unless on (@exporter@) (up@{selector}@ == 0 unless up@{selector}@ offset 12h)
-            )
-            # The cluster was renamed and has a new address: no target of the old name is down, and the same cluster id first
-            # appeared in the job under a new name, within 10 minutes of the old name's last scrape.
-            unless on (@cluster@) (
-              abs(
-                max by (@cluster@, cluster_id) (max_over_time(timestamp(kafka_ha_cluster_info{@selector,@cluster_id!=""})[6h:30s]))
-                - on (@exporter@, cluster_id) group_left ()
-                max by (@exporter@, cluster_id) (min by (@cluster@, cluster_id) (min_over_time((0 * kafka_ha_cluster_info{@selector,@cluster_id!=""} + time())[12h:30s])) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
-              ) < 600
-              unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) up@{selector}@ == 0)
-            )
-            # The cluster is scraped.
+            # But the cluster is not scraped now.
             unless on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
-            # The cluster was removed from a fleet: the process that listed it last has been scraped since.
-            unless on (@target@) (min by (@target@) ((max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s]) == on (@target@) group_left () max by (@target@) (max_over_time(timestamp(kafka_ha_cluster_configured@{selector}@)[6h:30s]))) < bool on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time(timestamp(kafka_ha_clusters@{selector}@)[6h:30s]))) == 1)
-            # Prometheus has no target for a fleet's cluster.
-            or on (@target@) group by (@cluster@) (
-              kafka_ha_cluster_configured@{selector}@ and kafka_ha_cluster_configured@{selector}@ offset 2m unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
-            )
-            # The cluster's exporters have been down for over 6 hours, and their targets still exist. A cluster that has been
-            # renamed or removed from a running fleet does not count.
-            or on (@target@) group by (@cluster@) (
-              present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[7d]) and on (@exporter@, instance) up@{selector}@ == 0
-              unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
-              unless on (@exporter@, instance) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
-              unless on (@exporter@, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h])
-              unless on (@exporter@) present_over_time(kafka_ha_clusters@{selector}@[6h])
-            )
-            # The alert has fired for a fleet's cluster, that fleet's process is still down, and the cluster was not removed.
-            or on (@target@) group by (@cluster@) (
-              present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
-              and on (@target@) (up{@selector,@kafka_cluster!=""} and on (@exporter@, instance) up{@selector,@kafka_cluster=""} == 0)
-              unless on (@target@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
-              unless on (@target@) (min by (@target@) ((max_over_time((0 * present_over_time(kafka_ha_cluster_configured@{selector}@[30s]) + time())[1d:30s]) == on (@target@) group_left () max by (@target@) (max_over_time((0 * present_over_time(kafka_ha_cluster_configured@{selector}@[30s]) + time())[1d:30s]))) < bool on (@exporter@, instance) group_left () max by (@exporter@, instance) (max_over_time((0 * present_over_time(kafka_ha_clusters@{selector}@[30s]) + time())[1d:30s]))) == 1)
-            )
-            # The alert has fired, the job has had no running exporter for 6 hours, and one of the job's exporters is down.
-            # Removing a cluster's targets must end its alert. So a cluster that was scraped within 7 days keeps firing only
-            # while one of its own targets is down.
-            or on (@target@) group by (@cluster@) (
-              present_over_time(ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"}[6h])
-              and on (@exporter@) (up@{selector}@ == 0 and on (@exporter@, instance) present_over_time(ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}[6h]))
-              unless on (@exporter@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) or present_over_time(kafka_ha_clusters@{selector}@[6h]))
-              unless on (@target@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) unless on (@target@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[7d]) and on (@exporter@, instance) up@{selector}@ == 0))
-            )
-            # A job has kafka-ha in its name, and all its targets have been down for 6 hours, or from the start.
-            or on (@exporter@) max by (@exporter@) (up{@selector,@job=~".*kafka-ha.*"} and up@{selector}@ offset 2m) == 0 unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+            # Or a job is named after the exporter, and all its targets have been down for 6 hours, or from the start.
+            or on (@exporter@) max by (@exporter@) (up{@selector,@job=~"(.*/)?kafka-ha|.*kafka-ha-exporter.*"} and up@{selector}@ offset 2m) == 0 unless on (@exporter@) present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
           for: 1m
           labels:
             severity: critical
@@ -1334,6 +1273,7 @@ groups:
           annotations:
             summary: No exporter is watching the cluster.
             description: Prometheus cannot scrape any exporter of {{ or @names@ }}. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape.
+            runbook_url: '{{ range printf "topk(1, 2 * kafka_ha_runbook_info{job=%q,namespace=%q} or last_over_time(kafka_ha_runbook_info{job=%q,namespace=%q}[7d]))" $labels.job (or $labels.namespace "") $labels.job (or $labels.namespace "") | query }}{{ .Labels.url }}#kafkahanoexporter{{ end }}'
         - alert: KafkaHaNoDecisions
           expr: group by (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]) unless present_over_time(kafka_ha_alert_firing_series@{selector}@[2m]))
           for: 2m
