@@ -137,7 +137,7 @@ function clauseItem(step: Step, { clause: action, because, why }: ClauseWords, s
   const seconds = sessionWaitSeconds(step)
   if (seconds === 0) return [`${capitalize(clause)}.`, reason]
   const earlyStart = 'A broker that starts earlier exits again.'
-  return [`${capitalize(sessionWaitText(step, seconds, false))}, then ${clause}.`, reason, earlyStart]
+  return [`${capitalize(sessionWaitText(step, seconds))}, then ${clause}.`, reason, earlyStart]
 }
 
 /** A paused broker keeps its session, so resuming it needs no wait. */
@@ -153,7 +153,7 @@ function sequenceText(sequence: Sequence, state: Situation): string {
     const waitSeconds = sessionWaitSeconds(step)
     const mustWait = waitSeconds > waitedSeconds
     if (mustWait) {
-      clauses.push(sessionWaitText(step, waitSeconds, clauses.length === 0))
+      clauses.push(sessionWaitText(step, waitSeconds))
       waitedSeconds = waitSeconds
     }
     const clause = shortClause(mustWait ? undefined : sequence[i - 1]?.step, step, words) ?? words.clause
@@ -166,14 +166,11 @@ function sequenceText(sequence: Sequence, state: Situation): string {
   return `${capitalize(clauses.join(', then '))}${because === undefined ? '' : `: ${because}`}.`
 }
 
-function sessionWaitText(step: Step, seconds: number, opensSentence: boolean): string {
+function sessionWaitText(step: Step, seconds: number): string {
   if (step.awaitsShutdown === true) return `wait for ${targetsText(step)} to finish shutting down`
-  const session = `ZooKeeper ${byNumber(step, 'session', 'sessions')}`
-  const whose = opensSentence
-    ? `${byNumber(step, 'its', 'their')} ${session}`
-    : `the ${session} of ${brokers(idsOf(step))}`
+  const session = `the ZooKeeper ${byNumber(step, 'session', 'sessions')} of ${brokers(idsOf(step))}`
   // Leave out "1 s", because the countdown stays at 1 for as long as the session lasts.
-  return `wait ${seconds > 1 ? `${seconds} s ` : ''}for ${whose} to expire`
+  return `wait ${seconds > 1 ? `${seconds} s ` : ''}for ${session} to expire`
 }
 
 /** The clause for a step that shares its verb or its targets with the previous step. */

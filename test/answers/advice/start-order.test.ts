@@ -21,7 +21,7 @@ describe('in a total outage', () => {
 
   it('the advice says how old its ISRs are, and names the topics that allow unclean elections', () => {
     expect(statusIn(lastSeen()).advice).toMatchInlineSnapshot(
-      `"Wait 24 s for its ZooKeeper session to expire, then start broker 1 first. Keep broker 1's disk: an empty one can lose acknowledged records. Do not start broker 2 until broker 1 answers: an unclean election would lose records of t. This advice is based on the ISRs as of 12:00:00 UTC; if they have changed since, t, which allows unclean elections, can lose records. Set --zookeeper.server to let the exporter read the current ISRs. ZooKeeper must be running before brokers can start."`,
+      `"Wait 24 s for the ZooKeeper session of broker 1 to expire, then start broker 1 first. Keep broker 1's disk: an empty one can lose acknowledged records. Do not start broker 2 until broker 1 answers: an unclean election would lose records of t. This advice is based on the ISRs as of 12:00:00 UTC; if they have changed since, t, which allows unclean elections, can lose records. Set --zookeeper.server to let the exporter read the current ISRs. ZooKeeper must be running before brokers can start."`,
     )
     expect(stepsIn(lastSeen())).toEqual(['start 1 (newest_records)', 'wait 2 (unclean_election)'])
   })
