@@ -5,6 +5,7 @@ import { membersOf, readsTopics, type Member } from '../../model/facts/groups.ts
 import type { LoggedError } from '../../model/facts/log-errors.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import {
+  atLeastText,
   count,
   durationText,
   nameText,
@@ -62,6 +63,7 @@ export interface DiagnosisText {
 
 const said = (evidence: string, step = ''): DiagnosisText => ({ evidence, step })
 const timeText = (ms = 0): string => durationText(Math.round(ms / 1_000))
+const lowerBoundText = (ms = 0): string => atLeastText(Math.floor(ms / 1_000))
 const topicText = (topic: string): string => truncate(topic, 60)
 const mayBeWorking = 'A job that commits at checkpoints or in large batches, or delays its records, may be working.'
 const periodicText = 'The group commits after pauses, like a batch job or a job with checkpoints.'
@@ -169,7 +171,7 @@ export function resetsText({ usage }: GroupVerdict, topics: readonly { readonly 
 
 function rebalancingText({ usage }: GroupVerdict): DiagnosisText {
   return said(
-    `The group has been rebalancing for at least ${timeText(activityOf(usage).rebalancingMs)}, and has committed nothing meanwhile.`,
+    `The group has been rebalancing for ${lowerBoundText(activityOf(usage).rebalancingMs)}, and has committed nothing meanwhile.`,
     'Look for a consumer that restarts, hangs or exceeds max.poll.interval.ms.',
   )
 }
@@ -183,7 +185,7 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
   const failover = worst.commitHistory.followsFailover
     ? " The partition's leader or the group's coordinator had changed just before."
     : ''
-  const unmoved = `${name} has been at offset ${offset} for at least ${timeText(unmovedMs)}.${failover}`
+  const unmoved = `${name} has been at offset ${offset} for ${lowerBoundText(unmovedMs)}.${failover}`
   const isUnmoved = unmovedMs >= pausedMs
   const busy = worst.isInBacklog ? ' Its consumer is working on old records, so the partition may only be queued.' : ''
   const oldest = isUnmoved ? `${unmoved}${busy}` : `The oldest unread record is in ${name}.`
@@ -225,7 +227,7 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
       )
     case 'not_committing':
       return said(
-        `No offset has advanced for at least ${timeText(idleMs)}. The oldest unread record is at offset ${offset} of ${name}.${failover}`,
+        `No offset has advanced for ${lowerBoundText(idleMs)}. The oldest unread record is at offset ${offset} of ${name}.${failover}`,
         `${check()} ${mayBeWorking}`,
       )
     case 'too_slow':
