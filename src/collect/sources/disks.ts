@@ -78,6 +78,13 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
             text,
             failed('protocol', `DescribeLogDirs: error ${answer.value.errorCode}`).failure,
           )
+        } else if (answer.value.directories.length === 0) {
+          found.set(id, [])
+          unsupported.add(id)
+        } else if (!answer.value.directories.some(hasKnownState)) {
+          // The disks stay unknown, because an empty list in `found` would stand for a denied request.
+          const detail = `DescribeLogDirs: error ${answer.value.directories[0]?.errorCode} for a log directory`
+          this.setup.counters.failed(text, failed('protocol', detail).failure)
         } else {
           const online = answer.value.directories.filter(({ errorCode }) => errorCode === 0)
           if (online.length > 0 && online.every(({ isCordoned }) => isCordoned === true)) cordoned.add(id)

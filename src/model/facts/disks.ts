@@ -24,8 +24,8 @@ export interface Disks {
   /** The brokers whose log directories are all cordoned, so that they take no new replicas. Absent if there are none. */
   readonly cordoned?: ReadonlySet<number>
   /**
-   * The brokers that do not support DescribeLogDirs. Their list of directories is empty, but not because an ACL is
-   * missing. Absent if there are none.
+   * The brokers that do not support DescribeLogDirs, or respond with no directory and no error. Their list of
+   * directories is empty, but not because an ACL is missing. Absent if there are none.
    */
   readonly unsupported?: ReadonlySet<number>
   /** The sizes of topics and partitions. Absent while the topology is unknown. */

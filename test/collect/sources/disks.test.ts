@@ -50,6 +50,7 @@ it('reports the log directories of each responding broker, including an offline 
 it.each([
   ['does not offer DescribeLogDirs', undefined, () => startBroker({ versions: { [apiKeys.Metadata]: [0, 9] } })],
   ['denies it', false, () => brokerWith([], 31)],
+  ['lists no directory, without an error', undefined, () => brokerWith([])],
   ['lists a directory', true, () => brokerWith([{ path: '/data' }])],
 ])('if a broker %s, Describe on the cluster is %s', async (_, expected, start) => {
   const brokers = [await start()]
@@ -60,6 +61,19 @@ it.each([
   )
   expect(found?.brokers.size).toBe(1)
   expect(mayDescribeCluster(viewOf({ disks: found && seen(found) }))).toBe(expected)
+})
+
+it('takes an error for every directory as a failed poll of that broker, and not as a missing ACL', async () => {
+  const brokers = [await brokerWith([{ path: '/data', error: -1 }]), await brokerWith([{ path: '/data' }])]
+  const counters = new TestCounters()
+  const source = new DisksSource({ connection: plain, clock, counters, pace: paceOf({}) })
+  onTestFinished(() => source.close())
+  const found = await source.observe(
+    pollOf(viewOf({ knownBrokers: knownBrokersOf(brokers), liveness: seen(allUp(brokers)) })),
+  )
+  expect([...(found?.brokers.keys() ?? [])]).toEqual([2])
+  expect(mayDescribeCluster(viewOf({ disks: found && seen(found) }))).toBe(true)
+  expect(counters.failures).toEqual([[brokers[0]?.text, 'protocol']])
 })
 
 it('repeats its first poll soon while it knows no broker, but not once it has asked one', async () => {
