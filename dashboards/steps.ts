@@ -21,6 +21,7 @@ const byAction: Readonly<Record<Action, string>> = {
   replace_disk: 'Read the log of $1, then repair or replace its disk.',
   repair: 'Fix the fault of $1.',
   check_broker: 'Check the log, disk and load of $1.',
+  check_load: 'Check whether the writes to $1 come in bursts.',
   check_network: 'Check the network of $1.',
   check_settings: 'Check the settings of $1.',
   replace_controller: 'Delete the znode /controller in ZooKeeper ($1).',

@@ -42,6 +42,7 @@ export const justifiedBy: Readonly<Record<Action, readonly StepReason[] | 'any'>
   make_room: 'any',
   repair: 'any',
   check_broker: 'any',
+  check_load: 'any',
   check_network: 'any',
   check_settings: 'any',
   escalate: 'any',

@@ -41,6 +41,7 @@ export const isForUser: Readonly<Record<Action, IsForUser>> = {
   wait: (step, service) => step.reason === 'maintenance' || ifReassignable(step, service),
   check_network: onlyFor('lives', 'cannot_connect', 'host_silent', 'overdue'),
   check_settings: onlyFor('refused', 'certificate', 'min_isr_raised'),
+  check_load: onlyFor('isr_shrinking'),
   limit_writes: onlyFor('topic_growing'),
   make_room: (step, service) => service.hasDisks && onlyFor('disk_filling', 'disk_full')(step, service),
   remove_throttle: ifReassignable,

@@ -34,6 +34,7 @@ import {
   degradedWords,
   isrRecoveryWords,
   remoteStorageText,
+  sharedFlapsWords,
   throttleWords,
   unlessRequestIsStuck,
 } from './replication-text.ts'
@@ -222,6 +223,7 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
       }
     }),
   },
+  isr_shrinking: { why: 'No single broker or connection stands out.', words: sharedFlapsWords },
   stuck_replica: {
     why: 'Replicas have stopped fetching.',
     words: unlessRequestIsStuck((step, situation) => ({

@@ -55,6 +55,8 @@ export type Action =
   | 'repair'
   /** Examine a server: its log, disk, load and connections. */
   | 'check_broker'
+  /** Compare the writes to a topic with what its followers copy. */
+  | 'check_load'
   | 'check_network'
   | 'check_settings'
   | 'replace_controller'
@@ -116,6 +118,8 @@ export type StepReason =
   | 'not_catching_up'
   /** The first target fetches nothing from the second. */
   | 'link'
+  /** The topic's ISRs keep shrinking between several pairs of brokers. */
+  | 'isr_shrinking'
   | 'stuck_replica'
   /** This leader does not add followers to the ISR, although they have every record. */
   | 'isr_not_expanding'

@@ -2,8 +2,24 @@
  * The wording of stalled writes, canary failures, degraded brokers, broken links, stuck replicas and throttles.
  * advice/replication-faults.ts decides what to do about them.
  */
-import { degradedAdvice, maxNamedFaults, type DegradedAdvice, type SlowBrokers } from './replication-faults.ts'
-import { brokers, bytesText, capitalize, count, durationText, list, records, truncate } from '../../model/text/text.ts'
+import {
+  degradedAdvice,
+  maxNamedFaults,
+  namedLinks,
+  type DegradedAdvice,
+  type SlowBrokers,
+} from './replication-faults.ts'
+import {
+  allOf,
+  brokers,
+  bytesText,
+  capitalize,
+  count,
+  durationText,
+  list,
+  records,
+  truncate,
+} from '../../model/text/text.ts'
 import {
   stillWorks,
   type DegradedReason,
@@ -12,6 +28,7 @@ import {
   type SuspectLink,
 } from '../../engine/subjects/brokers/degraded.ts'
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
+import type { SharedFlaps } from '../../engine/subjects/partitions/isr-flaps.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'
@@ -28,11 +45,12 @@ export const symptoms: Readonly<Record<DegradedReason, string>> = {
 }
 
 /** `broker 3 is degraded: it fetches from no leader`. */
-export function degradedClause({ broker, reason, asLeader, slow }: DegradedAdvice): string {
+export function degradedClause({ broker, reason, asLeader, topic, slow }: DegradedAdvice): string {
   if (slow !== undefined) return slowClause(slow)
   if (reason === 'slow') return `broker ${broker} is much slower than the other brokers`
-  if (asLeader) return `the followers of broker ${broker} keep dropping out of its ISRs`
-  return `broker ${broker} ${stillWorks(reason) ? '' : 'is degraded: it '}${symptoms[reason]}`
+  const where = topic === undefined ? '' : ` (topic ${truncate(topic, 60)})`
+  if (asLeader) return `the followers of broker ${broker} keep dropping out of its ISRs${where}`
+  return `broker ${broker} ${stillWorks(reason) ? '' : 'is degraded: it '}${symptoms[reason]}${where}`
 }
 
 /** `brokers 1 and 2 respond slowly (up to 2.6 s for a request)`. */
@@ -45,16 +63,35 @@ export function slowClause({ ids, times }: Pick<SlowBrokers, 'ids' | 'times'>): 
   return `${brokers(ids)} ${ids.length === 1 ? 'responds' : 'respond'} slowly (up to ${measured.join(', ')})`
 }
 
-/** Names every explanation that the offsets do not rule out. */
-export function linkClause(link: SuspectLink): string {
-  const { follower, leader, partitions, isFlapping, leaderServesOthers, followerFetchesOthers } = link
-  const symptom = isFlapping === true ? 'keeps dropping out of the ISRs of' : 'fetches nothing from'
+/** The clauses about links: first those that are reported one by one, then the shared flaps. */
+export function linkClauses(situation: Situation): readonly string[] {
+  const shared = situation.judgement.degradation?.sharedFlaps
+  return [
+    ...namedLinks(situation).map(linkClause),
+    ...(shared === undefined ? [] : [sharedFlapsClause(situation, shared)]),
+  ]
+}
+
+/** `the ISRs of clicks keep shrinking on all 3 brokers`. */
+export function sharedFlapsClause({ judgement }: Situation, { topics, brokers: ids }: SharedFlaps): string {
+  const where = ids.length === judgement.brokers.size ? `${allOf(ids.length)} brokers` : brokers(ids)
+  return `the ISRs of ${list(topics.map((topic) => truncate(topic, 60)))} keep shrinking on ${where}`
+}
+
+/**
+ * For a link that carries nothing, names every explanation that the offsets do not rule out. A link that flaps gets no
+ * explanation, because bursts of writes cause that too.
+ */
+function linkClause(link: SuspectLink): string {
+  const { follower, leader, partitions, isFlapping, topic, leaderServesOthers, followerFetchesOthers } = link
+  const extent = `${count(partitions, 'partition')}${topic === undefined ? '' : ` of ${truncate(topic, 60)}`}`
+  if (isFlapping === true) return `broker ${follower} keeps dropping out of the ISRs of broker ${leader} (${extent})`
   const suspects = [
     ...(followerFetchesOthers === true ? [] : [`broker ${follower}`]),
     ...(leaderServesOthers === true ? [] : [`broker ${leader}`]),
     'the connection between them',
   ]
-  return `broker ${follower} ${symptom} broker ${leader} (${count(partitions, 'partition')}): the fault is in ${list(suspects, 'or')}`
+  return `broker ${follower} fetches nothing from broker ${leader} (${extent}): the fault is in ${list(suspects, 'or')}`
 }
 
 export function notAdmittedClause({ follower, leader, partitions }: SuspectLink): string {
@@ -86,13 +123,13 @@ export function offlineDirClause({ broker, path, state }: DiskProblem): string {
 
 /** The sentences that name why replication fails. Empty if no cause is known. */
 export function causeSentences(situation: Situation): readonly string[] {
-  const { links = [], replicas = [], stuckReplicas, throttle } = situation.judgement.degradation ?? {}
+  const { replicas = [], stuckReplicas, throttle } = situation.judgement.degradation ?? {}
   const { logDirs, isThrottled } = stallCauses(situation)
   const clauses = [
     ...logDirs.map(offlineDirClause),
     ...(isThrottled && throttle !== undefined ? [throttleClause(throttle)] : []),
     ...new Set(degradedAdvice(situation).map(degradedClause)),
-    ...links.map(linkClause),
+    ...linkClauses(situation),
     ...(replicas.length > 0 ? [stuckClause(replicas, stuckReplicas)] : []),
   ]
   return clauses.slice(0, maxNamedFaults).map((clause) => `${capitalize(clause)}.`)

@@ -15,7 +15,12 @@ import {
   rolesOf,
   type DegradedRoles,
 } from '../../engine/questions/brokers/degraded-roles.ts'
-import { stillWorks, type DegradedBroker, type DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import {
+  stillWorks,
+  type DegradedBroker,
+  type DegradedReason,
+  type SuspectLink,
+} from '../../engine/subjects/brokers/degraded.ts'
 import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
 import {
   defaultReplicaLagMs,
@@ -79,6 +84,8 @@ export interface DegradedAdvice {
   readonly reason: DegradedReason
   /** For `isr_flapping`: the broker's followers drop out of its ISRs. */
   readonly asLeader: boolean
+  /** For `isr_flapping`: the topic, if the drops are all in one. */
+  readonly topic?: string | undefined
   /** Set if the broker's responses are slow. All such brokers have the same value, and share one step. */
   readonly slow?: SlowBrokers | undefined
   /** The number of partitions that the broker leads. */
@@ -120,7 +127,7 @@ function adviseOn(
   degraded: DegradedBroker,
   stoppedFirst: number | undefined,
 ): DegradedAdvice {
-  const { reason, since, asLeader = false } = degraded
+  const { reason, since, asLeader = false, topic } = degraded
   const roles = rolesOf(situation, broker, degraded)
   const { hangs, leaderWrites } = roles
   // Check the inter-broker listener of a broker without metadata: the controller cannot reach it, and uses the same
@@ -130,6 +137,7 @@ function adviseOn(
     broker,
     reason,
     asLeader,
+    topic,
     leads: roles.leads,
     leaderWrites,
     obstacle: undefined,
@@ -223,10 +231,23 @@ function impactOfStop(
 /** The sentences name at most this many links or replicas. */
 export const maxNamedFaults = 3
 
-/** For each suspect link: check the network between its two brokers. */
-export function linkSteps({ judgement }: Situation): readonly Step[] {
-  const links = judgement.degradation?.links.slice(0, maxNamedFaults) ?? []
-  return links.map(({ follower, leader }) => brokerStep('check_network', [follower, leader], 'link'))
+/** The links that are reported one by one. */
+export function namedLinks({ judgement }: Situation): readonly SuspectLink[] {
+  return judgement.degradation?.links.filter(({ isShared }) => isShared !== true).slice(0, maxNamedFaults) ?? []
+}
+
+/** Limits the targets of a step, because each becomes a series of `kafka_ha_next_step`. */
+const maxTopicTargets = 5
+
+/** For each suspect link: check the network between its two brokers. For shared flaps: check the topics' load. */
+export function linkSteps(situation: Situation): readonly Step[] {
+  const links = namedLinks(situation).map(({ follower, leader }) =>
+    brokerStep('check_network', [follower, leader], 'link'),
+  )
+  const topics = situation.judgement.degradation?.sharedFlaps?.topics.slice(0, maxTopicTargets) ?? []
+  const targets = topics.map((name) => ({ id: name, name }))
+  if (targets.length === 0) return links
+  return [...links, { action: 'check_load', kind: 'topic', targets, needed: targets.length, reason: 'isr_shrinking' }]
 }
 
 function stuckFollowers({ judgement }: Situation): readonly number[] {

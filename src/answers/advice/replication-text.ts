@@ -2,7 +2,7 @@
  * The sentences for the steps of replication-faults.ts: what to do about degraded brokers, broken links, stuck replicas,
  * stalled writes and throttles.
  */
-import { brokers } from '../../model/text/text.ts'
+import { brokers, list, truncate } from '../../model/text/text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { hasStuckRequest } from '../../engine/subjects/brokers/details.ts'
 import type { ThrottleKeys } from '../../engine/subjects/partitions/throttles.ts'
@@ -20,7 +20,7 @@ export const checksByReason: Readonly<Record<DegradedReason, (broker: string) =>
   not_fetched_from: (broker) => `the network from the other brokers to the inter-broker listener of ${broker}`,
   isolated: (broker) => `the network between ${broker} and the other brokers, in both directions, and then its disk`,
   slow: (broker) => `the load (CPU, disk, garbage collection) and the network of ${broker}`,
-  isr_flapping: (broker) => `the disk, garbage collection and network of ${broker}`,
+  isr_flapping: (broker) => `the load, disk, garbage collection and network of ${broker}`,
 }
 
 export const degradedWords =
@@ -64,6 +64,17 @@ export const unlessRequestIsStuck =
     if (stuck.length === 0) return words(step, situation, ...rest)
     return { instruction: `Check the disks of ${brokers(stuck)}, and take a thread dump (jstack).`, cautions: [] }
   }
+
+export const sharedFlapsWords: Words = (_, { judgement }) => {
+  const topics = judgement.degradation?.sharedFlaps?.topics.map((topic) => truncate(topic, 60)) ?? []
+  return {
+    instruction: `Check whether the writes to ${list(topics)} come in bursts, faster than the followers copy them.`,
+    details: [
+      "If so, limit the producers or let them use acks=all. If not, check the brokers' replica.fetch.* settings, and the network and storage that they share.",
+    ],
+    cautions: [],
+  }
+}
 
 export function isrRecoveryWords(step: Step): StepWords {
   const noRestart = caution(

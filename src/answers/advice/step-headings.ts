@@ -14,6 +14,7 @@ export const stepHeadings: Readonly<Record<Action, string>> = {
   replace_disk: 'Replace the disk',
   repair: 'Repair',
   check_broker: 'Check the broker',
+  check_load: 'Check the load',
   check_network: 'Check the network',
   check_settings: 'Check the settings',
   replace_controller: 'Replace the controller',

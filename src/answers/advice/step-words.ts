@@ -46,6 +46,7 @@ export const actionPhrases: Readonly<Record<Action, string | ((targets: string, 
   kill: 'kill',
   wait: 'wait for',
   check_broker: 'check',
+  check_load: () => 'check the rate of writes',
   limit_writes: () => 'stop or limit the producers',
   make_room: (targets, step) =>
     `make room on ${targets}, whose disk ${fullnessText(step)}${directoryText(step.detail)}`,

@@ -317,7 +317,10 @@ const asCause = {
       evidence: 'link',
       about: 'replication',
       find: ({ judgement: { degradation } }) =>
-        [...(degradation?.links ?? []), ...(degradation?.replicas ?? [])].map(({ follower, leader, since }) => ({
+        [
+          ...(degradation?.links.filter(({ isShared }) => isShared !== true) ?? []),
+          ...(degradation?.replicas ?? []),
+        ].map(({ follower, leader, since }) => ({
           brokers: [follower, leader],
           since,
         })),

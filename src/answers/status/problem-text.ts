@@ -36,7 +36,7 @@ import {
   causeSentences,
   replicaLagSentences,
   degradedClause,
-  linkClause,
+  linkClauses,
   notAdmittedClause,
   offlineDirClause,
   replicaLagSuffix,
@@ -239,9 +239,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       ? { text: [capitalize(text), `Writes with acks=all fail on partitions that ${leading}.`] }
       : { text: [capitalize(text), `Not known whether writes to ${led} succeed.`] }
   },
-  link_broken: (situation, { brokers: followers, serves }) => {
-    const links = situation.judgement.degradation?.links.filter(({ follower }) => followers.includes(follower)) ?? []
-    const [first = '', ...others] = links.slice(0, maxNamedFaults).map(linkClause)
+  link_broken: (situation, { serves }) => {
+    const [first = '', ...others] = linkClauses(situation)
     return {
       text: degraded(
         situation,

@@ -15,7 +15,14 @@ import type { FactName, View } from '../../../model/view.ts'
 import { hasRealIsr } from '../../../model/facts/service.ts'
 import type { CanaryVerdict } from '../canary/canary.ts'
 import { derive, type Memo } from '../memo.ts'
-import { flappingLinks, nextIsrFlaps, noIsrFlaps, type IsrFlaps } from '../partitions/isr-flaps.ts'
+import {
+  judgeFlaps,
+  nextIsrFlaps,
+  noIsrFlaps,
+  type FlappingLink,
+  type IsrFlaps,
+  type SharedFlaps,
+} from '../partitions/isr-flaps.ts'
 import { rowsLedBy } from '../partitions/leader-rows.ts'
 import type { PartitionVerdicts } from '../partitions/partitions.ts'
 import { lagTrend, type ReplicaLagTrend, type LagSample } from '../partitions/replica-lag.ts'
@@ -47,6 +54,8 @@ export interface DegradedBroker {
    * itself drops out.
    */
   readonly asLeader?: boolean
+  /** For `isr_flapping`: the topic, if the drops are all in one. */
+  readonly topic?: string | undefined
   /** For `slow`: the measured response time. Absent if only the canary's latency shows that the broker is slow. */
   readonly times?: SlowResponses
   /** For `slow`: replicas also keep dropping out of ISRs because of this broker. */
@@ -79,6 +88,10 @@ export interface SuspectLink {
   readonly since: number
   /** The follower is not stuck, but keeps leaving and rejoining the ISRs of this leader. */
   readonly isFlapping?: boolean
+  /** For a flapping link: the topic, if the drops are all in one. */
+  readonly topic?: string | undefined
+  /** The link is part of `sharedFlaps`, and is not reported by itself. */
+  readonly isShared?: boolean
   /** Another follower has copied records from this leader since the link failed. */
   readonly leaderServesOthers?: boolean
   /** This follower has copied records from another leader since the link failed. */
@@ -107,6 +120,8 @@ export interface Degradation {
   readonly stopped?: ReadonlyMap<number, DegradedReason>
   /** The failing or flapping links that no degraded broker explains. */
   readonly links: readonly SuspectLink[]
+  /** Set if some of `links` are shared. */
+  readonly sharedFlaps?: SharedFlaps | undefined
   /** Links that have failed and are not known to work again, whatever the cause was. */
   readonly unprovenLinks?: readonly Pick<SuspectLink, 'follower' | 'leader'>[]
   /** The stuck replicas that neither a degraded broker nor a failing link explains. */
@@ -457,8 +472,9 @@ export function judgeDegradation(
   const toWall = (mono: number): number => roundedWallOf(mono, now)
   const hasEnds = view.replicas !== undefined
   const progress = hasEnds ? history.progress : undefined
-  const flapping = flappingLinks(history.flaps, now.mono)
-  const brokers = degradedBrokers(history, flapping, evidence, now)
+  const { links: flapping, shared } = judgeFlaps(history.flaps, now.mono)
+  const ownFlaps = flapping.filter(({ isShared }) => !isShared)
+  const brokers = degradedBrokers(history, ownFlaps, evidence, now)
   if (!hasEnds && [...brokers.values()].every(({ times, isFlapping }) => times !== undefined && isFlapping !== true))
     return onlySlow(brokers)
 
@@ -466,11 +482,18 @@ export function judgeDegradation(
   const unexplainedFlaps = flapping
     .filter(({ follower, leader }) => !brokers.has(follower) && !brokers.has(leader))
     .filter((link) => !stuck.links.some(({ follower, leader }) => follower === link.follower && leader === link.leader))
-    .map((link) => ({ ...link, since: toWall(link.since), isFlapping: true }))
+    .map(({ topics, ...link }) => ({
+      ...link,
+      since: toWall(link.since),
+      isFlapping: true,
+      topic: onlyTopic([{ topics }]),
+    }))
+  const links: readonly SuspectLink[] = [...stuck.links, ...unexplainedFlaps].slice(0, maxListed)
   return {
     brokers,
     stopped: history.stopped,
-    links: [...stuck.links, ...unexplainedFlaps].slice(0, maxListed),
+    links,
+    sharedFlaps: links.some(({ isShared }) => isShared === true) ? shared : undefined,
     unprovenLinks: hasEnds ? history.unprovenLinks : [],
     replicas: stuck.replicas,
     stuckReplicas: stuck.stuckReplicas,
@@ -482,6 +505,11 @@ export function judgeDegradation(
     catchUp: judgeCatchUp(evidence, progress),
     throttle: judgeThrottle(history, evidence),
   }
+}
+
+function onlyTopic(links: readonly Pick<FlappingLink, 'topics'>[]): string | undefined {
+  const [topic] = links[0]?.topics ?? []
+  return topic !== undefined && links.every(({ topics }) => topics.size === 1 && topics.has(topic)) ? topic : undefined
 }
 
 function onlySlow(brokers: Degradation['brokers']): Degradation | undefined {
@@ -514,7 +542,7 @@ function slowResponders(
 /** Gives each broker that has a symptom its worst reason. */
 function degradedBrokers(
   history: DegradationHistory,
-  flapping: readonly BadLink[],
+  flapping: readonly FlappingLink[],
   evidence: DegradationEvidence,
   now: Instant,
 ): ReadonlyMap<number, DegradedBroker> {
@@ -531,7 +559,8 @@ function degradedBrokers(
   // A later entry replaces an earlier one, so the reasons are in ascending order of severity.
   const brokers = new Map<number, DegradedBroker>()
   for (const [id, { side, since, partitions }] of commonCauses(flapping, [])) {
-    brokers.set(id, { reason: 'isr_flapping', since: toWall(since), partitions, asLeader: side === 'leader' })
+    const topic = onlyTopic(flapping.filter(({ follower, leader }) => follower === id || leader === id))
+    brokers.set(id, { reason: 'isr_flapping', since: toWall(since), partitions, asLeader: side === 'leader', topic })
   }
   for (const [id, since] of canary?.slow ?? []) {
     if (verdicts.get(id)?.state === 'up') brokers.set(id, { reason: 'slow', since, partitions: ledBy(id) })

@@ -3,7 +3,8 @@
  * and reassignments also shrink ISRs, and do not count.
  */
 import { listHas, listLength, type IntLists } from '../../../model/helpers/int-lists.ts'
-import type { BadLink } from '../brokers/common-cause.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { commonCauses, type BadLink } from '../brokers/common-cause.ts'
 import type { PartitionVerdicts } from './partitions.ts'
 import {
   quietMs,
@@ -35,6 +36,8 @@ interface LinkFlaps {
   readonly hasRejoined: boolean
   /** The most partitions that one poll saw drop. */
   readonly partitions: number
+  /** The topics of the newest drop. */
+  readonly topics: ReadonlySet<string>
 }
 
 export type IsrFlaps = ReadonlyMap<string, LinkFlaps>
@@ -66,7 +69,7 @@ export function nextIsrFlaps(flaps: IsrFlaps, inputs: FlapInputs, now: number): 
 
 function withChange(
   known: LinkFlaps | undefined,
-  { follower, leader, left, joined }: IsrChange,
+  { follower, leader, left, joined, topics }: IsrChange,
   now: number,
 ): LinkFlaps {
   const drops = withoutOld(known?.drops ?? [], now)
@@ -84,14 +87,69 @@ function withChange(
     drops: isNewDrop ? [...drops, { from: now, until: now }] : ended,
     hasRejoined: joined > 0 || (!isNewDrop && known?.hasRejoined === true),
     partitions: Math.max(left, known?.partitions ?? 0),
+    topics: isNewDrop || known === undefined ? topics : known.topics.union(topics),
   }
 }
 
-export function flappingLinks(flaps: IsrFlaps, now: number): readonly BadLink[] {
-  return [...flaps.values()].flatMap(({ follower, leader, drops, partitions }) => {
-    const recurrence = recurrenceOf(drops, { ...flapRule, endsAfterMs: endsAfterMsOf(drops) }, now)
-    return recurrence === undefined ? [] : [{ follower, leader, since: recurrence.from, partitions }]
+export interface FlappingLink extends BadLink {
+  readonly topics: ReadonlySet<string>
+  /** The link is part of `SharedFlaps`, so it is no evidence against its brokers. */
+  readonly isShared: boolean
+}
+
+/** ISRs keep shrinking between several pairs of brokers, and no broker stands out. */
+export interface SharedFlaps {
+  readonly topics: readonly string[]
+  readonly brokers: readonly number[]
+}
+
+export interface Flapping {
+  readonly links: readonly FlappingLink[]
+  readonly shared?: SharedFlaps | undefined
+}
+
+export function judgeFlaps(flaps: IsrFlaps, now: number): Flapping {
+  const flapping = [...flaps.values()].flatMap((link) => {
+    const recurrence = recurrenceOf(link.drops, { ...flapRule, endsAfterMs: endsAfterMsOf(link.drops) }, now)
+    return recurrence === undefined ? [] : [{ link, since: recurrence.from }]
   })
+  if (flapping.length === 0) return { links: [] }
+  const { links: sharedLinks, shared } = sharedFlapsOf(
+    flaps,
+    Math.min(...flapping.map(({ link }) => link.drops.length)),
+  )
+  const links = flapping.map(({ link, since }) => {
+    const { follower, leader, partitions, topics } = link
+    return { follower, leader, since, partitions, topics, isShared: sharedLinks.has(link) }
+  })
+  return { links, shared }
+}
+
+/**
+ * Finds the drops that are too widespread for a fault of one broker or one connection. It looks at every link with more
+ * than half of a flapping link's drops, because links that drop together reach `flapRule` in different polls. A broker
+ * that stands out is still the cause of its drops in other topics.
+ */
+const sharedFlapsOf = memoize(
+  (
+    flaps: IsrFlaps,
+    flappingDrops: number,
+  ): { readonly links: ReadonlySet<LinkFlaps>; readonly shared?: SharedFlaps } => {
+    const dropping = [...flaps.values()].filter(({ drops }) => drops.length > flappingDrops / 2)
+    const causes = commonCauses(
+      dropping.map((link) => ({ ...link, since: 0 })),
+      [],
+    )
+    const unexplained = dropping.filter(({ follower, leader }) => !causes.has(follower) && !causes.has(leader))
+    if (brokersOf(unexplained).length <= 2) return { links: new Set() }
+    const topics = new Set(unexplained.flatMap((link) => [...link.topics]))
+    const links = dropping.filter((link) => link.topics.isSubsetOf(topics))
+    return { links: new Set(links), shared: { topics: [...topics].sort(), brokers: brokersOf(links) } }
+  },
+)
+
+function brokersOf(links: readonly LinkFlaps[]): readonly number[] {
+  return [...new Set(links.flatMap(({ follower, leader }) => [follower, leader]))].sort((a, b) => a - b)
 }
 
 /**
@@ -109,20 +167,22 @@ interface IsrChange {
   readonly leader: number
   left: number
   joined: number
+  /** The topics whose ISRs the follower has left. */
+  readonly topics: Set<string>
 }
 
 function isrChanges(before: PartitionVerdicts, after: PartitionVerdicts, rowsBefore: Int32Array): readonly IsrChange[] {
   const byLeader = new Map<number, Map<number, IsrChange>>()
   const changeOf = (follower: number, leader: number): IsrChange => {
     const byFollower = byLeader.get(leader) ?? new Map<number, IsrChange>()
-    const change = byFollower.get(follower) ?? { follower, leader, left: 0, joined: 0 }
+    const change = byFollower.get(follower) ?? { follower, leader, left: 0, joined: 0, topics: new Set() }
     byLeader.set(leader, byFollower.set(follower, change))
     return change
   }
   // Compare the partition memories rather than the topologies. The memory ignores metadata from a lagging broker, which
   // would look as if a change had been undone.
   const [last, current] = [before.memory, after.memory]
-  const { replicas } = after.partitions
+  const { replicas, layout } = after.partitions
   for (let row = 0; row < rowsBefore.length; row++) {
     const rowBefore = rowsBefore[row] ?? -1
     const leader = current.leader[row] ?? -1
@@ -132,8 +192,12 @@ function isrChanges(before: PartitionVerdicts, after: PartitionVerdicts, rowsBef
       const id = replicas.values[i] ?? -1
       const isInSync = listHas(current.isr, row, id)
       if (isInSync === listHas(last.isr, rowBefore, id)) continue
-      if (isInSync) changeOf(id, leader).joined++
-      else changeOf(id, leader).left++
+      const change = changeOf(id, leader)
+      if (isInSync) change.joined++
+      else {
+        change.left++
+        change.topics.add(layout.topics[layout.topicOf[row] ?? -1]?.name ?? '')
+      }
     }
   }
   return [...byLeader.values()].flatMap((byFollower) => [...byFollower.values()])

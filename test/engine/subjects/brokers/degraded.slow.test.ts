@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { adviceOf } from '../../../../src/answers/advice/step-text.ts'
+import { headlineOf } from '../../../../src/answers/status/findings.ts'
 import type { Configs } from '../../../../src/model/facts/configs.ts'
 import { nextDegradationHistory } from '../../../../src/engine/subjects/brokers/degraded.ts'
 import type { CanaryVerdict } from '../../../../src/engine/subjects/canary/canary.ts'
@@ -349,6 +350,40 @@ describe('ISR flapping', () => {
       brokers: new Map(),
       links: [{ follower: 3, leader: 1, isFlapping: true }],
     })
+  })
+
+  const everyLink = '1<2 1<3 2<1 2<3 3<1 3<2'
+  const summaryOf = ({ store }: ReplicatingCluster): string => headlineOf(store.state).summary
+
+  it('names the topic, and at no time a broker or a link, if all links drop one after the other', () => {
+    const cluster = new ReplicatingCluster()
+    for (let i = 0; i < 4; i++) {
+      cluster.block('3<1').run(2).block(everyLink).run(36).block('').run(4)
+    }
+    const named = cluster.states.flatMap(({ judgement }) => judgement.degradation?.links ?? [])
+    expect(named.filter(({ isFlapping, isShared }) => isFlapping === true && isShared !== true)).toEqual([])
+    expect(summaryOf(cluster)).toMatch(/^Serving, but the ISRs of t keep shrinking on all 3 brokers\./)
+    expect(nextSteps(cluster.store.state)).toMatchObject([{ action: 'check_load', targets: [{ id: 't' }] }])
+    cluster.store.pass(130_000)
+    expect(cluster.run(2).degradation).toMatchObject({ links: [], sharedFlaps: undefined })
+  })
+
+  it('does not blame the broker at the edge of a topic that covers part of the cluster', () => {
+    const cluster = new ReplicatingCluster('123 234 345 456 7')
+    for (let i = 0; i < 3; i++) cluster.block('2<1 3<1 3<2 4<2 4<3 5<3 5<4 6<4').run(36).block('').run(4)
+    expect(cluster.named).toEqual({})
+    expect(cluster.degradation?.sharedFlaps).toEqual({ topics: ['t'], brokers: [1, 2, 3, 4, 5, 6] })
+  })
+
+  it.each([
+    ['3<1 3<2', 'broker 3 keeps dropping out of ISRs (topic t).'],
+    ['3<1', 'broker 3 keeps dropping out of the ISRs of broker 1 (2 partitions of t).'],
+    ['3<1 1<3', 'keeps dropping out of the ISRs of broker'],
+  ])('still names %s after one drop of all links', (links, text) => {
+    const cluster = flap(everyLink, 1)
+    for (let i = 0; i < 3; i++) cluster.block(links).run(36).block('').run(4)
+    expect(summaryOf(cluster)).toContain(text)
+    expect(cluster.degradation?.sharedFlaps).toBeUndefined()
   })
 
   it('ignores drops that are far apart', () => {
