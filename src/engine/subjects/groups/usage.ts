@@ -137,10 +137,21 @@ export const isRetired = (id: string, usage: GroupUsage): boolean => usage.succe
  * regardless of this test.
  */
 export function isInUse(id: string, usage: GroupUsage, limit: GroupLimit, nowMs: number): boolean {
-  const { usedAt = -Infinity } = usage
   if (!usage.isIdle) return true
+  const usedAt = usage.usedAt ?? (isSelectedBy(limit) ? readUntil(usage) : -Infinity)
   if (isRetired(id, usage) || nowMs - usedAt > groupAbandonedAfterMs + limit.maxLagMs) return false
   return (!usage.hadMembers && nowMs - usedAt < pausedMs) || isRegular(usage, limit)
+}
+
+const isSelectedBy = ({ groups }: GroupLimit): boolean => groups.some((pattern) => pattern !== '*')
+
+/**
+ * Estimates when a group was last in use, if the exporter never saw its consumers: they read each topic up to its oldest
+ * unread record. -Infinity if Kafka has deleted unread records, because the oldest remaining one is newer than that.
+ */
+function readUntil({ topics }: GroupUsage): number {
+  if (topics.some(({ totals }) => totals.deleted > 0)) return -Infinity
+  return topics.reduce((last, { oldestAt = last }) => Math.max(last, oldestAt), -Infinity)
 }
 
 /** Whether the page says that the group's consumers are gone, and not just that it has none. */
@@ -156,6 +167,5 @@ export function isMissed(id: string, usage: GroupUsage, limit: GroupLimit, nowMs
  * default limit, a group that a person creates to read a topic for 5 min is not regular.
  */
 export function isRegular({ usedAt = -Infinity, createdAt = -Infinity }: GroupUsage, limit: GroupLimit): boolean {
-  const isSelected = limit.groups.some((pattern) => pattern !== '*')
-  return isSelected || usedAt - createdAt >= Math.min(brieflyMs, limit.maxLagMs)
+  return isSelectedBy(limit) || usedAt - createdAt >= Math.min(brieflyMs, limit.maxLagMs)
 }

@@ -15,7 +15,7 @@ import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { isLaterThan, newsMs, pausedMs, settledMs } from './times.ts'
 import type { TopicUsage } from './topic-usage.ts'
-import { isMissed, isRetired, type GroupUsage } from './usage.ts'
+import { isInUse, isMissed, isRetired, type GroupUsage } from './usage.ts'
 
 export interface TopicVerdict extends TopicMeasure {
   /** What is wrong in the topic, worst first. `diagnosis` is the first. */
@@ -135,7 +135,10 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   const limits = [...new Set((isReported ? counted : usage.topics).map(({ topic }) => limitOf(topic)))]
   if (limits.length === 0) limits.push(expectedBy ?? limitOf(''))
   const isIgnored = limits.every((limit) => limit.isIgnored)
-  const isWanted = expectedBy !== undefined || limits.some((limit) => isMissed(id, usage, limit, nowMs))
+  const isWanted =
+    expectedBy !== undefined ||
+    limits.some((limit) => isMissed(id, usage, limit, nowMs)) ||
+    counted.some(({ isOverLimit, limit }) => isOverLimit && isInUse(id, usage, limit, nowMs))
   const counts = ({ limit }: SkippedRecords | TopicVerdict): boolean => isWanted && limit.isIgnored === isIgnored
 
   const byRules = !isReported ? unknown('unreported') : diagnoseGroup(isWanted ? group : undefined, activity, totals)

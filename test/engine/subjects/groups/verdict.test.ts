@@ -14,6 +14,7 @@ import { groupDetailOf } from '../../../../src/engine/questions/groups/detail.ts
 const [hour, day] = [3_600, 86_400]
 const minute = { maxLagMs: 60_000 }
 const named = { ...minute, groups: ['billing'] }
+const selected = { ...minute, groups: ['bill*'] }
 const assigned = (...topics: readonly string[]) => ({
   group: { assignment: new Map(topics.map((topic) => [topic, [0]])) },
 })
@@ -133,6 +134,22 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
   ],
   ['a group that was never seen alive', 'no_consumers, lasts', () => new Story(minute).stop().run(120)],
   ['the same, but expected', 'consumers_gone, alerts', () => new Story(named).stop().run(120)],
+  ['the same, but selected by a pattern', 'consumers_gone, alerts', () => new Story(selected).stop().run(120)],
+  ['the same, within its limit', 'no_consumers, silent', () => new Story({ groups: ['bill*'] }).stop().run(600)],
+  [
+    'the same, with records that have waited for 5 days',
+    'no_consumers, lasts',
+    () =>
+      new Story(selected)
+        .stop()
+        .set({ end: 10_000 + 5 * day })
+        .run(120),
+  ],
+  [
+    'the same, after retention has deleted the oldest unread records',
+    'no_consumers, lasts',
+    () => new Story(selected).stop().set({ committed: 1_000, start: 9_000 }).run(120),
+  ],
   ['an expected group vanishes', 'missing, alerts', () => running(named).with({ exists: false }).run(15)],
   [
     'an earlier entry ignores it',
