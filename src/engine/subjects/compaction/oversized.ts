@@ -16,8 +16,6 @@ import {
 
 /** How long a replica must be too large. A busy cleaner may take many minutes to get to a partition. */
 export const minOversizedMs = 3_600_000
-/** A growing replica that exceeds its limit by this factor needs no further proof. It is a choice. */
-const farTooLarge = 10
 /** Time between two polls counts as watched up to this length, which allows for a few failed polls. */
 const maxPollGapMs = 300_000
 /** The most replicas that are followed. A dead cleaner can affect thousands, and the largest ones are kept. */
@@ -35,14 +33,12 @@ export interface Oversized extends Comparison {
 export const isConfirmed = ({ watchedMs, isOverdue }: Oversized): boolean => isOverdue && watchedMs >= minOversizedMs
 
 /**
- * After many keys were deleted, a healthy replica can be several times as large as a peer that was compacted since, and
- * stay so until it reaches its own dirty ratio. So the replica must have grown by enough to reach that, or grow while
- * it is far too large, as when the exporter starts long after the cleaner has stopped.
+ * After many keys were deleted, a healthy replica can be many times as large as a peer that was compacted since, and
+ * stay so until it reaches its own dirty ratio. So the replica must have grown by enough to reach that.
  */
-function isOverdue({ topic, bytes, peerBytes, grownBytes }: Oversized, configs: Configs): boolean {
+function isOverdue({ topic, bytes, grownBytes }: Oversized, configs: Configs): boolean {
   const settings = cleanerSettingsOf(configs.topics.get(topic))
-  if (settings === undefined || grownBytes === 0) return false
-  return bytes > dueBytesOf(bytes - grownBytes, settings) || bytes > farTooLarge * dueBytesOf(peerBytes, settings)
+  return settings !== undefined && bytes > dueBytesOf(bytes - grownBytes, settings)
 }
 
 export const replicaKey = ({ topic, partition, broker }: Replica): string => `${topic}-${partition} ${broker}`

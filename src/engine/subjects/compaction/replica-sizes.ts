@@ -90,7 +90,8 @@ export function oversizedReplicas({ partitions, bytes }: ReplicaSizes, configs: 
 
 /**
  * Whether the broker has compacted a replica between two polls: the given partition, or else any. Topics that also have
- * the policy `delete` prove nothing, because retention shrinks them without the cleaner.
+ * the policy `delete` prove nothing, because the cleaner also applies their retention, which shrinks them without a
+ * compaction.
  */
 export function hasCompacted(
   [before, now]: readonly [ReplicaSizes, ReplicaSizes],

@@ -259,17 +259,20 @@ describe("the replicas' sizes", () => {
     expect(stops()).toEqual([])
   })
 
-  it('warn after an hour of a replica that is already 100 times as large as its peers', async () => {
-    const { cluster, grow } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 5_000 * mib } })
+  it('warn of a replica that is 100 times as large as its peers only once it has outgrown its dirty ratio', async () => {
+    const { cluster, topic, grow } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 5_000 * mib } })
     await cluster.pass(63 * minute, grow)
+    expect(cluster.alerts).toEqual([])
+    topic.bytes[3] = 11_000 * mib
+    await cluster.pass(3 * minute, grow)
     expect(cluster.alerts).toEqual(alert)
   })
 
   it('start the hour again when a slow cleaner gets to the replica', async () => {
-    const { cluster, topic, grow, stops } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 9_000 * mib } })
-    await cluster.pass(50 * minute, grow)
-    topic.bytes[3] = 5_000 * mib
-    await cluster.pass(50 * minute, grow)
+    const { cluster, topic, grow, stops } = await watch({ bytes: { 1: 50 * mib, 2: 50 * mib, 3: 301 * mib } })
+    await cluster.pass(55 * minute, grow)
+    topic.bytes[3] = 301 * mib
+    await cluster.pass(55 * minute, grow)
     expect(stops()).toEqual([])
   })
 
