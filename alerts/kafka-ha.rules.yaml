@@ -615,7 +615,7 @@ groups:
 - name: kafka-ha-kafka-2
   interval: 5s
   rules:
-  # The exporter fires this when clients have taken over 20 producer ids a second for 9 minutes.
+  # The exporter fires this when clients have taken about 20 producer ids a second or more for at least 9 minutes.
   # Default wait: 30 s.
   - alert: KafkaProducerIdFlood
     expr: |-

@@ -11,9 +11,10 @@ import type { View } from '../../model/view.ts'
 import type { BrokerVerdicts } from './brokers/brokers.ts'
 
 const blockSize = 1_000
-/** A flood must show in each of three consecutive periods of this length. A deployment shows in one. */
-const periodMs = 180_000
-const windowMs = 3 * periodMs
+/** The shortest time over which a flood is judged. See `windowsFor`. */
+const minWindowMs = 540_000
+/** A window counts once it has this many blocks for each broker. The brokers' unused ids are then at most a third. */
+const minBlocksPerBroker = 3
 /** The lowest rate that is a flood: 1.7 million ids a day. It is a choice. A flood ends below half of this rate. */
 const floodPerSecond = 20
 const sampleIntervalMs = 10_000
@@ -49,10 +50,12 @@ export interface ProducerIdHistory extends Omit<Sample, 'at'> {
   readonly files: readonly string[]
   /** Since when (`mono` ms) a new block would have been seen. undefined while it would not. */
   readonly watchedSince: number | undefined
-  /** The samples of the last `windowMs`, and the one before them. */
+  /** The samples of the longest window, and the one before them. */
   readonly samples: readonly Sample[]
   /** The verdict of the last complete window. It stays while there is none, because that does not end a flood. */
   readonly isFlood: boolean | undefined
+  /** The window in which the current flood was found. Its rate and its end are measured over the same time. */
+  readonly floodWindowMs: number | undefined
   /** The most crowded first. */
   readonly crowded: readonly CrowdedPartition[]
 }
@@ -65,6 +68,7 @@ export const noProducerIds: ProducerIdHistory = {
   watchedSince: undefined,
   samples: [],
   isFlood: undefined,
+  floodWindowMs: undefined,
   crowded: [],
 }
 
@@ -111,15 +115,14 @@ export function nextProducerIds(
   const watchedSince = isWatched ? ((isContinued ? before.watchedSince : undefined) ?? at) : undefined
   const taken = before.taken + (counter ?? 0) - (before.counter ?? counter ?? 0)
   const isSettled = at - (watchedSince ?? Infinity) > backlogMs
-  const samples = [...(isSettled ? withinWindow(before.samples, at) : []), { at, taken, starts }]
+  const samples = [...(isSettled ? before.samples : []), { at, taken, starts }]
   return {
     counter,
     files,
     taken,
     starts,
     watchedSince,
-    samples,
-    isFlood: judgeFlood(samples, brokers[1].size, before.isFlood === true) ?? before.isFlood,
+    ...judgeFlood(before, samples, brokers[1].size),
     crowded: mostCrowded([...before.crowded, ...snapshots], now.wall),
   }
 }
@@ -128,41 +131,68 @@ function countStarts(before: BrokerVerdicts, now: BrokerVerdicts): number {
   return [...now].filter(([id, { state }]) => state === 'up' && before.get(id)?.state === 'down').length
 }
 
-/** Drops the samples before the newest one that is at least `windowMs` old. */
-function withinWindow(samples: readonly Sample[], now: number): readonly Sample[] {
-  return samples.slice(
-    Math.max(
-      0,
-      samples.findLastIndex(({ at }) => now - at >= windowMs),
-    ),
-  )
+/** The index of the newest sample that is at least `ms` older than the last one, or -1. */
+function indexBefore(samples: readonly Sample[], ms: number): number {
+  const now = samples.at(-1)?.at ?? 0
+  return samples.findLastIndex(({ at }) => now - at >= ms)
 }
+
+const within = (samples: readonly Sample[], ms: number): readonly Sample[] =>
+  samples.slice(Math.max(0, indexBefore(samples, ms)))
+
+export const covers = (samples: readonly Sample[], ms = minWindowMs): boolean => indexBefore(samples, ms) >= 0
 
 const perSecond = (ids: number, from: Sample, to: Sample): number => (ids / (to.at - from.at)) * 1_000
 
-/** The ids a second in the blocks that brokers took in the last `windowMs`. undefined before one period was watched. */
-export function rateOf(samples: readonly Sample[]): number | undefined {
-  const [first, last] = [samples[0], samples.at(-1)]
-  if (first === undefined || last === undefined || last.at - first.at < periodMs) return undefined
+/** The ids a second in the blocks that brokers took within a window. undefined before 3 minutes were watched. */
+export function rateOf(samples: readonly Sample[], windowMs = minWindowMs): number | undefined {
+  const [first, last] = [within(samples, windowMs)[0], samples.at(-1)]
+  if (first === undefined || last === undefined || !covers(samples, minWindowMs / 3)) return undefined
   return perSecond(last.taken - first.taken, first, last)
 }
 
-export const coversWindow = (samples: readonly Sample[]): boolean =>
-  (samples.at(-1)?.at ?? 0) - (samples[0]?.at ?? 0) >= windowMs
+/**
+ * The windows over which a flood is judged: 9 minutes, then twice as long, and so on until a flood at the threshold fills
+ * one. A large cluster needs the long ones, because its brokers may all take their blocks at about the same time. At 20
+ * ids a second, 100 brokers then take none for 83 minutes.
+ */
+function windowsFor(brokerCount: number, windowMs = minWindowMs): readonly number[] {
+  const isEnough = (floodPerSecond * windowMs) / 1_000 >= minBlocksPerBroker * brokerCount * blockSize
+  return isEnough ? [windowMs] : [windowMs, ...windowsFor(brokerCount, 2 * windowMs)]
+}
 
-/** undefined unless the samples cover the whole window. */
-function judgeFlood(samples: readonly Sample[], brokerCount: number, wasFlood: boolean): boolean | undefined {
+/** The ids that were taken within a window, without the block of each broker's start. undefined unless it is covered. */
+function takenWithin(samples: readonly Sample[], windowMs: number) {
+  const [first, ...later] = [3, 2, 1, 0].map((n) => samples[indexBefore(samples, (n * windowMs) / 3)])
   const last = samples.at(-1)
-  const [first, ...later] = [3, 2, 1, 0].map((n) => samples.findLast(({ at }) => (last?.at ?? 0) - at >= n * periodMs))
   if (first === undefined || last === undefined) return undefined
-  // Each broker may have used almost nothing of its newest block, or of the one that it had before a restart.
-  const used = last.taken - first.taken - (brokerCount + last.starts - first.starts) * blockSize
-  if (wasFlood) return perSecond(used, first, last) >= floodPerSecond / 2
+  const ids = last.taken - first.taken - (last.starts - first.starts) * blockSize
+  // A flood shows in each third of the window, and a deployment in only one.
   const isSustained = later.every((to = last, i) => {
     const from = later[i - 1] ?? first
     return perSecond(to.taken - from.taken, from, to) >= floodPerSecond / 2
   })
-  return isSustained && perSecond(used, first, last) >= floodPerSecond
+  return { ids, perSecond: perSecond(ids, first, last), isSustained }
+}
+
+type Flood = Pick<ProducerIdHistory, 'isFlood' | 'floodWindowMs' | 'samples'>
+
+function judgeFlood(before: Flood, samples: readonly Sample[], brokerCount: number): Flood {
+  if (before.floodWindowMs !== undefined) {
+    const isOver = (takenWithin(samples, before.floodWindowMs)?.perSecond ?? Infinity) < floodPerSecond / 2
+    // Older samples are dropped, so that a longer window cannot find the same flood again.
+    const kept = within(samples, before.floodWindowMs)
+    return { isFlood: !isOver, floodWindowMs: isOver ? undefined : before.floodWindowMs, samples: kept }
+  }
+  const windows = windowsFor(brokerCount)
+  const floodWindowMs = windows.find((windowMs) => {
+    const taken = takenWithin(samples, windowMs)
+    const minIds = minBlocksPerBroker * brokerCount * blockSize
+    return taken !== undefined && taken.isSustained && taken.ids >= minIds && taken.perSecond >= floodPerSecond
+  })
+  const longestMs = Math.max(...windows)
+  const isFlood = floodWindowMs !== undefined || (covers(samples, longestMs) ? false : before.isFlood)
+  return { isFlood, floodWindowMs, samples: within(samples, longestMs) }
 }
 
 function mostCrowded(snapshots: readonly CrowdedPartition[], now: number): readonly CrowdedPartition[] {

@@ -216,7 +216,7 @@ const rows: Readonly<Record<AlertName, Row>> = {
     otherwise: "Search the brokers' logs for errors of kafka-log-cleaner-thread.",
   },
   KafkaProducerIdFlood: {
-    when: 'clients have taken over 20 producer ids a second for 9 minutes',
+    when: 'clients have taken about 20 producer ids a second or more for at least 9 minutes',
     title: () => 'flood of producer ids',
     standsAlone: true,
     otherwise: 'Find the application that creates a producer for each record or request.',

@@ -1,6 +1,6 @@
 /** Reports a flood of producer ids as a fault. The brokers' heap fills, but the exporter cannot see how soon. */
 import type { Situation } from '../../situation.ts'
-import { coversWindow, rateOf, type CrowdedPartition } from '../../subjects/producer-ids.ts'
+import { covers, rateOf, type CrowdedPartition } from '../../subjects/producer-ids.ts'
 import type { Detection } from './fault.ts'
 
 export interface ProducerIdFlood {
@@ -18,9 +18,9 @@ export function producerIdRate({ history: { producerIds } }: Situation): number 
 }
 
 export function producerIdFlood(situation: Situation): readonly Detection<ProducerIdFlood>[] {
-  const { isFlood, crowded, samples } = situation.history.producerIds
+  const { isFlood, floodWindowMs, crowded, samples } = situation.history.producerIds
   if (isFlood !== true) return []
-  const perSecond = coversWindow(samples) ? rateOf(samples) : undefined
+  const perSecond = covers(samples, floodWindowMs) ? rateOf(samples, floodWindowMs) : undefined
   const holds = perSecond === undefined ? undefined : true
   return [{ holds, isShown: true, forecast: { perSecond }, detail: { perSecond, crowded } }]
 }
@@ -38,5 +38,5 @@ export function producerIdCoverage(situation: Situation): ProducerIdCoverage {
   const { watchedSince, counter, samples } = situation.history.producerIds
   if (watchedSince === undefined) return 'unwatched'
   if (counter === undefined) return 'no_line'
-  return coversWindow(samples) ? 'checked' : 'measuring'
+  return covers(samples) ? 'checked' : 'measuring'
 }
