@@ -11,7 +11,7 @@ import type { Turn } from '../model/records/turns.ts'
 import type { View } from '../model/view.ts'
 import type { History } from './history.ts'
 import type { Judgement } from './judgement.ts'
-import type { ConditionName, ConditionState, FiringAlert } from './records/faults.ts'
+import type { ConditionName, ConditionState, FiringAlert, Interruption } from './records/faults.ts'
 import type { FailoverRecords } from './records/failovers.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 import type { RepeatedError } from './subjects/repeated-errors.ts'
@@ -39,6 +39,8 @@ export interface Situation {
   readonly clientFiles?: ClientFiles | undefined
   /** The critical alerts that still fire, if the faults of all of them are over. */
   readonly recoveredAlerts?: readonly FiringAlert[] | undefined
+  /** The newest interruption for each broker at fault, and when a server was last in maintenance (`mono` ms). */
+  readonly interruptions?: { readonly recent: readonly Interruption[]; readonly maintainedAt?: number } | undefined
 }
 
 /** The situation, with what is known about the exporter itself and about past failures. */

@@ -42,6 +42,7 @@ import { sourceOfKind } from './tracking/failovers/server-loss.ts'
 import { shiftLedger, shiftSituation } from './time-shift.ts'
 import { ClockSteps } from './clock-steps.ts'
 import { withFailures } from './tracking/episodes/failures.ts'
+import { nextInterruptions } from './tracking/episodes/interruptions.ts'
 import { repeatWithinMs } from './subjects/episodes/recurrence.ts'
 import {
   failuresByBroker,
@@ -49,7 +50,7 @@ import {
   type EpisodeRecord,
   type EpisodeRecords,
 } from './subjects/episodes/server-episodes.ts'
-import type { ConditionState } from './records/faults.ts'
+import type { ConditionState, Interruption } from './records/faults.ts'
 import { applyNewFact } from './update/apply-fact.ts'
 import { nextLifecycles } from './tracking/server-lifecycle/lifecycles.ts'
 import { nextRepeatedErrors } from './tracking/repeated-errors.ts'
@@ -76,6 +77,7 @@ export interface State extends WithClockSteps {
   readonly sources: ReadonlyMap<string, SourceStatus>
   readonly repeatedErrors?: Situation['repeatedErrors']
   readonly recoveredAlerts?: Situation['recoveredAlerts']
+  readonly interruptions?: Situation['interruptions']
 }
 
 export interface StoreOptions {
@@ -261,6 +263,11 @@ export class Store {
         [key, { ...(known.get(key) ?? noEpisodes), instability: undefined, [list]: restored.get(key) ?? [] }] as const,
     )
     this.restoreHistory({ episodes: new Map(records) })
+  }
+
+  restoreInterruptions(recent: readonly Interruption[]): void {
+    this.catchUp()
+    this.#restore({ interruptions: recent.length === 0 ? undefined : { recent } })
   }
 
   /** Call after the failovers are restored from a file that was written at this time (Unix ms). */
@@ -503,6 +510,7 @@ export class Store {
       ...withEpisodes(situation, withFailures(situation, failovers.records)),
       failovers,
       ledger,
+      interruptions: nextInterruptions(before, { ...situation, ledger }),
       sources,
     }
     const judged = { ...tracked, recoveredAlerts: haveAllRecovered(this.#pages, tracked) ? this.#pages : undefined }

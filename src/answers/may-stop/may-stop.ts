@@ -342,6 +342,7 @@ const costsOfAnyRestart: readonly ObjectionCause[] = [
   'progress_unknown',
   'open_fault',
   'just_recovered',
+  'just_interrupted',
   'recurring_stalls',
   'unstable_server',
   'slow_broker',

@@ -50,6 +50,7 @@ import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { cannotStart, mayBeStarting, wasSeenToExit } from '../../engine/questions/servers/exits.ts'
 import { failureClause } from '../advice/lifecycle-text.ts'
 import { allProcesses } from '../../engine/questions/servers/processes.ts'
+import { mayBeOwnInterruption } from '../../engine/tracking/episodes/interruptions.ts'
 import { recurringStallsOf, unstableServers } from '../../engine/tracking/faults/unstable.ts'
 import { recurringStallsClause } from '../incidents/episode-text.ts'
 import { unstableClause } from '../advice/unstable-steps.ts'
@@ -346,6 +347,9 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
   }),
   just_recovered: ({ state }) => ({
     text: `the cluster has only just recovered, and ${stillFiringClause(state.recoveredAlerts ?? [])}`,
+  }),
+  just_interrupted: ({ state, objection: { quietMs = 0 } }) => ({
+    text: `${mayBeOwnInterruption(state) ? 'a broker did not respond to the exporter' : 'writes waited or failed'} ${Math.ceil(quietMs / 1_000) || 1} s ago, and a stop needs a quiet minute`,
   }),
   disk_filling: ({ brokers: names, ofBrokers }) => ({
     text: `this stop relies on ${names}, whose ${ofBrokers('disk', 'disks')} will be full within an hour`,

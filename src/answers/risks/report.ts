@@ -139,9 +139,10 @@ function brokerFailureImpactsOf({ judgement: { margins } }: State): readonly Bro
 /** Why a broker failure may cost more than the margins say, as sentences. */
 export function failureCaveatsOf(state: State): readonly string[] {
   if (state.judgement.brokers.size === 1) return []
-  const { impaired, isQuorumUnknown, losesQuorum } = marginCaveats(state)
+  const { impaired, unstable, isQuorumUnknown, losesQuorum } = marginCaveats(state)
   return [
     impaired.length > 0 && `The replicas on degraded ${brokers(impaired)} may be unable to take over.`,
+    unstable.length > 0 && `The replicas on unstable ${brokers(unstable)} may be unable to take over.`,
     isQuorumUnknown && 'A failover needs the quorum, and it is not known whether the quorum works.',
     losesQuorum &&
       'The failure of a broker that is also a controller would lose the quorum, so nothing would fail over.',

@@ -7,7 +7,8 @@ import { idsOf, type Step } from '../advice/recovery.ts'
 import { adviceOf } from '../advice/step-text.ts'
 import type { State } from '../../engine/store.ts'
 import { faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
-import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
+import { allKinds, runbookOf } from '../../engine/tracking/faults/kinds.ts'
+import { isGapOfUnstableServer } from '../../engine/tracking/faults/unstable.ts'
 import { isForecast, isOutage, worstFirst, type Finding, type TypedFinding } from './finding.ts'
 import { largestOutageFirst } from './headline-order.ts'
 import { errorClause, errorFindingsOf } from './logged-errors.ts'
@@ -79,7 +80,18 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
   const worded = serves ? problems.map((problem) => findingOf(state, problem, true, option)) : plain
   const ordered = largestOutageFirst(state, withoutRepeatedSteps(worded))
   const notices = serves ? trailing.map((each) => ({ ...each, text: each.whileServing ?? each.text })) : trailing
-  return [...leading, ...ordered, ...notices]
+  const gaps = [...leading, ...notices].filter((notice) => isExplainedGap(state, notice))
+  return [
+    ...[...leading, ...ordered, ...notices].filter((each) => !gaps.includes(each)),
+    ...gaps.map((gap) => ({ ...gap, severity: 'warning' as const })),
+  ]
+}
+
+/** Whether a finding is `unknown` only because of an unstable server. It then follows that server's warning. */
+function isExplainedGap(state: State, { kind, severity }: TypedFinding): boolean {
+  if (severity !== 'unknown') return false
+  const kinds = allKinds.filter((each) => each === kind)
+  return shownFaults(state, kinds).every(({ brokers }) => isGapOfUnstableServer(state, kind, brokers))
 }
 
 /**

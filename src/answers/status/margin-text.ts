@@ -8,6 +8,7 @@ import { brokers, count } from '../../model/text/text.ts'
 import { unconfirmedBrokers } from '../../engine/questions/brokers/unconfirmed.ts'
 import { minIsrAge } from '../../engine/questions/partitions/min-isr-age.ts'
 import { hidesQuorum, quorumProofs } from '../../engine/questions/quorum/proof.ts'
+import { marginCaveats } from '../../engine/questions/what-if/tolerance.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { fragilityAt } from '../../engine/subjects/redundancy/margins.ts'
 import { subjectOf } from './partitions.ts'
@@ -31,6 +32,8 @@ function marginText(situation: Situation): string | undefined {
     return `Redundancy is not known: the ISRs have not been read since ${brokers(unconfirmed)} began to respond again.`
   if (leader.redundant <= 0) return `${noneLeft} takes partitions offline.`
   if (acksAll.redundant !== undefined && acksAll.redundant <= 0) return `${noneLeft} stops writes with acks=all.`
+  const { unstable } = marginCaveats(situation)
+  if (unstable.length > 0) return `Redundancy is not known, because it relies on unstable ${brokers(unstable)}.`
   return toleranceText(situation, Math.min(leader.redundant, acksAll.redundant ?? Infinity))
 }
 

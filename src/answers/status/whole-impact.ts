@@ -8,6 +8,7 @@ import { countClientPartitions, hasSeveralTopics, isNoTopicWritable } from '../.
 import { runningLeaders } from '../../engine/questions/what-if/pending-failover.ts'
 import type { State } from '../../engine/store.ts'
 import { affectedRows } from '../../engine/tracking/faults/faults.ts'
+import { serverText } from '../../model/records/turns.ts'
 import { capitalize, wordCount } from '../../model/text/text.ts'
 import { textOf } from '../advice/sentences.ts'
 import { downClause, downSentences } from './down-text.ts'
@@ -58,11 +59,16 @@ function headlineSentences(
   const whole = isReplaced ? downClause(state, findings, isAboutVoters ? first : undefined) : ''
   const opening = whole === '' ? (impact ?? claim) : `Serving, but ${whole}.`
   const down = whole === '' ? downSentences(state, findings, impact === undefined ? first : undefined) : []
+  // An unstable server stays in the headline during each episode, when another finding comes first.
+  const unstable = first.problem?.unstable
+    ? undefined
+    : findings.find(({ problem }) => problem?.unstable)?.problem?.unstable
+  const closing = unstable === undefined ? down : [...down, `${capitalize(serverText(unstable))} is unstable.`]
   const fitting = causes.filter(
-    (_, i) => wordCount(textOf([opening, ...causes.slice(0, i + 1), ...down])) <= maxSummaryWords,
+    (_, i) => wordCount(textOf([opening, ...causes.slice(0, i + 1), ...closing])) <= maxSummaryWords,
   )
   const voters = whole !== '' && isAboutVoters ? [claim] : []
-  return [opening, ...voters, ...fitting, ...down]
+  return [opening, ...voters, ...fitting, ...closing]
 }
 
 /**

@@ -40,6 +40,14 @@ export interface FiringAlert {
   readonly labels: Readonly<Record<string, string>>
 }
 
+/** A period in which writes waited or failed unplanned. */
+export interface Interruption {
+  /** When writes resumed (`mono` ms). */
+  readonly until: number
+  /** The broker at fault, if exactly one had an episode meanwhile. */
+  readonly broker?: number | undefined
+}
+
 /** The state of one condition, and how long the condition has held. */
 export interface ConditionState {
   readonly condition: ConditionName

@@ -31,6 +31,7 @@ const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
   ['compaction', 'nothing'],
   ['topicActivity', 'nothing'],
   ['episodes', 'nothing'],
+  ['interruptions', 'nothing'],
   ['freeSpace', 'nothing'],
   ['failovers', 'records'],
   ['truncations', 'fields'],

@@ -164,6 +164,7 @@ const rules = {
   recurring_stalls: { reason: 'open-fault', answer: 'no' },
   disk_filling: { reason: 'disk-filling', answer: 'no' },
   just_recovered: { reason: 'open-fault', answer: 'no' },
+  just_interrupted: { reason: 'open-fault', answer: 'no' },
   slow_broker: { reason: 'open-fault', answer: 'no' },
   slow_response: { reason: 'open-fault', answer: 'unknown' },
   migration: { reason: 'migration', answer: 'no' },
@@ -205,6 +206,8 @@ export interface Objection {
   readonly setting?: string | undefined
   /** The open fault, as its row names it. */
   readonly clause?: string | undefined
+  /** How long ago writes resumed, in ms. */
+  readonly quietMs?: number | undefined
   readonly migration?: MigrationObstacle
 }
 

@@ -5,6 +5,7 @@
 import { isImpaired } from '../../subjects/brokers/details.ts'
 import { countUnwritable } from '../partitions/affected.ts'
 import { hidesQuorum, quorumProofs } from '../quorum/proof.ts'
+import { episodesOf } from '../servers/unstable.ts'
 import type { Situation } from '../../situation.ts'
 
 /**
@@ -14,6 +15,8 @@ import type { Situation } from '../../situation.ts'
 export interface MarginCaveats {
   /** The degraded brokers, which Kafka may elect all the same. */
   readonly impaired: readonly number[]
+  /** The brokers that keep pausing or restarting, and may do so again when they have to take over. */
+  readonly unstable: readonly number[]
   readonly isQuorumUnknown: boolean
   /** The failure of a broker that is also a KRaft voter would lose the quorum. */
   readonly losesQuorum: boolean
@@ -23,6 +26,7 @@ export function marginCaveats(situation: Situation): MarginCaveats {
   const { brokers, margins } = situation.judgement
   return {
     impaired: [...brokers].flatMap(([id, { degraded }]) => (isImpaired(degraded) ? [id] : [])),
+    unstable: [...brokers.keys()].filter((id) => episodesOf(situation, { kind: 'broker', id: String(id) }).instability),
     isQuorumUnknown: hidesQuorum(situation) || quorumProofs(situation).some(({ state }) => state === 'unknown'),
     losesQuorum: margins?.voters === 0,
   }
@@ -39,6 +43,6 @@ export function toleratedFailures(situation: Situation): number | undefined {
   if (margins?.leader.all === undefined) return undefined
   const tolerated = Math.min(margins.leader.all, margins.acksAll.all ?? Infinity)
   if (tolerated <= 0) return tolerated
-  const { impaired, isQuorumUnknown } = marginCaveats(situation)
-  return margins.complete && impaired.length === 0 && !isQuorumUnknown ? tolerated : undefined
+  const { impaired, unstable, isQuorumUnknown } = marginCaveats(situation)
+  return margins.complete && impaired.length + unstable.length === 0 && !isQuorumUnknown ? tolerated : undefined
 }

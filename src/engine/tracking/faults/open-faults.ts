@@ -18,6 +18,7 @@ import { stoppingServers, mayVote } from '../../questions/what-if/processes.ts'
 import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
 import { lifecycleOf } from '../../questions/servers/exits.ts'
 import { serversIn } from '../../../model/records/turns.ts'
+import { recentInterruptions } from '../episodes/interruptions.ts'
 import { unstableServers, type UnstableServer } from './unstable.ts'
 
 /** The open faults of one kind. */
@@ -78,7 +79,15 @@ const refusingCauses = memoize((situation: GateSituation): readonly ObjectionCau
 
 function refusals(question: StopQuestion): readonly Objection[] {
   const causes = refusingCauses(question.situation)
-  return causes.length === 0 || repairsUnstableServer(question) ? [] : causes.map((cause) => ({ cause }))
+  if (causes.length === 0) return quietMinute(question)
+  return repairsUnstableServer(question) ? [] : causes.map((cause) => ({ cause }))
+}
+
+/** Refuses a stop for a minute after writes have waited or failed. The broker at fault may stop, which is often the repair. */
+function quietMinute({ situation, stop, running }: StopQuestion): readonly Objection[] {
+  const isRepair = (id = -1): boolean => running.size === 1 && running.has(id) && stop.zookeepers.size === 0
+  const last = recentInterruptions(situation).findLast(({ broker }) => !isRepair(broker))
+  return last === undefined ? [] : [{ cause: 'just_interrupted', quietMs: situation.at.mono - last.until }]
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The servers, and the stalls of writes, whose episodes add up to a recurring fault (subjects/episodes/). */
 import { parseAddressText } from '../../../model/helpers/address.ts'
+import { settlingMs } from '../../questions/servers/exits.ts'
 import { crashLoopOf, episodesOf } from '../../questions/servers/unstable.ts'
 import type { Situation } from '../../situation.ts'
 import {
@@ -72,6 +73,30 @@ export function unstableServers(situation: Situation): readonly UnstableServer[]
   return [...brokerUnstable(situation), ...voterUnstable(situation)].flatMap(({ holds, detail }) =>
     holds === true && detail !== undefined ? [detail] : [],
   )
+}
+
+/** The kinds that say that a fact is missing, as it is for some seconds in each pause or restart of a server. */
+const gapsOfEpisodes: ReadonlySet<string> = new Set([
+  'brokers_unsettled',
+  'probe_late',
+  'follower_unconfirmed',
+  'request_unanswered',
+  'canary_unanswered',
+  'writes_unproven',
+  'partitions_unknown',
+  'controller_silent',
+  'quorum_suspect',
+])
+
+/**
+ * Whether an unstable server explains why a fact is missing. The cluster's state is then known: that server is unstable.
+ * A gap that names no broker is explained only during an episode, and until the polls have caught up after it.
+ */
+export function isGapOfUnstableServer(situation: Situation, kind: string, brokers: readonly number[]): boolean {
+  if (!gapsOfEpisodes.has(kind)) return false
+  const unstable = unstableServers(situation)
+  if (brokers.length === 0) return unstable.some(({ until }) => situation.at.mono - until < settlingMs)
+  return brokers.every((id) => unstable.some((server) => server.kind === 'broker' && server.id === String(id)))
 }
 
 /**

@@ -45,6 +45,8 @@ export interface Ledger {
   /** A broker was down during the open period without writes. */
   readonly hasFailedBroker: boolean
   readonly lateIsr: LateIsr | undefined
+  /** A new object each time that partitions take writes again, with the longest of their periods. */
+  readonly lastRecovery?: { readonly afterMs: number } | undefined
 
   /** Topic -> the sum of its closed periods without writes. */
   readonly closedMs: ReadonlyMap<string, number>
@@ -253,8 +255,10 @@ function withPartitions(ledger: Ledger, health: PartitionHealth, { failedAgoMs, 
           endOf: () => now,
         })
   const finished = unavailable.partitionLengths.map((ms) => ms / 1_000)
+  const afterMs = unwritable.partitionLengths.reduce((longest, ms) => Math.max(longest, ms), 0)
   const next = {
     ...ledger,
+    lastRecovery: afterMs > 0 ? { afterMs } : ledger.lastRecovery,
     unwritable: unwritable.account,
     unavailable: unavailable.account,
     closedMs: withLengths(ledger.closedMs, unwritable.topicLengths, layout),

@@ -5,6 +5,8 @@ import { answerText } from '../../../../src/answers/may-stop/stop-text.ts'
 import { findingsOf, headlineOf } from '../../../../src/answers/status/findings.ts'
 import { overviewNodes } from '../../../../src/answers/status/overview-nodes.ts'
 import { finalFindings, limitsOf } from '../../../../src/commands/check/uncertainties.ts'
+import { withWholeImpact } from '../../../../src/answers/status/whole-impact.ts'
+import { toleratedFailures } from '../../../../src/engine/questions/what-if/tolerance.ts'
 import { noServers } from '../../../../src/engine/questions/what-if/processes.ts'
 import { pagesAmong } from '../../../../src/engine/tracking/alert-lifecycle/recovery.ts'
 import {
@@ -208,6 +210,30 @@ describe('a broker that keeps pausing', () => {
     })
   })
 
+  it('keeps the headline in each second of a pause, and no failure is said to be tolerated', () => {
+    const cluster = pausing(7)
+    const seen = new Set<string>()
+    const look = (): void => {
+      const { state } = cluster.pass(1).store
+      const { level, summary } = headlineOf(state, withWholeImpact(state, findingsOf(state)))
+      expect(summary).toMatch(/roker 2 is unstable/)
+      expect(toleratedFailures(state) ?? 0).toBeLessThan(1)
+      seen.add(level)
+    }
+    cluster.repeat(3, look).hang(2, 3).repeat(3, look).resume(2).repeat(14, look)
+    expect([...seen].sort()).toEqual(['critical', 'warning'])
+    expect(toleratedFailures(cluster.pass(125).store.state)).toBe(toleratedFailures(watched().store.state))
+  })
+
+  it.each([
+    [2, 'warning'],
+    [3, 'unknown'],
+  ])('with the metadata pending after broker %i has closed its port, has the level %s', (id, level) => {
+    const { state } = pausing(7).store
+    const undecidedBrokers = new Map([[id, { awaits: 'metadata', since: state.at.mono } as const]])
+    expect(headlineOf({ ...state, history: { ...state.history, undecidedBrokers } }).level).toBe(level)
+  })
+
   it('may itself be stopped', () => {
     const cluster = pausing(7)
     expect(cluster.mayStop(2).causes).toEqual(watched().mayStop(2).causes)
@@ -293,6 +319,72 @@ describe('a broker that keeps pausing', () => {
       each.pass(20)
     })
     expect(cluster.kinds).toEqual(['broker_unstable', 'broker_unstable', 'broker_unstable'])
+  })
+})
+
+describe('a stop needs a quiet minute', () => {
+  const waits = (cluster: Alerting): readonly number[] =>
+    [1, 2, 3].filter((id) => cluster.mayStop(id).causes.includes('just_interrupted'))
+  function stall(cluster: Alerting, seconds = 6): Alerting {
+    cluster.isStalled = true
+    cluster.pass(seconds).isStalled = false
+    return cluster.pass(3)
+  }
+  const withSingleReplica = (): Alerting =>
+    new Alerting({ orders: { replicas: [1, 2, 3], minIsr: 2 }, single: { replicas: [2], minIsr: 1 } }).pass(15)
+
+  it.each<readonly [string, () => Alerting, readonly number[]]>([
+    ['a pause, except of the paused broker', () => watched().pauseBroker(2, 6, 10), [1, 3]],
+    ['a crash, except of that broker', () => watched().kill(2).pass(12).start(2).pass(5), [1, 3]],
+    ['pauses of two brokers', () => watched().pauseBroker(3, 6, 20).pauseBroker(2, 6, 10), [1, 2, 3]],
+    ['a stall with no broker to blame', () => stall(watched()), [1, 2, 3]],
+    [
+      'a short wait of writes during a slow response',
+      () => {
+        const cluster = watched()
+        cluster.isStalled = true
+        cluster.pass(2).respondSlowly([2], 2_500).isStalled = false
+        return cluster.pass(5)
+      },
+      [1, 3],
+    ],
+    ['a clean stop without a turn that took a partition offline', () => withSingleReplica().restart(2), [1, 3]],
+    [
+      'a pause of another broker just after a turn',
+      () => watched().takeTurn(1).restart(1).pauseBroker(2, 6, 10),
+      [1, 3],
+    ],
+  ])('after %s', (_, play, refused) => {
+    const cluster = play()
+    expect([waits(cluster), waits(cluster.pass(20)), waits(cluster.pass(41))]).toEqual([refused, refused, []])
+  })
+
+  it.each<readonly [string, () => Alerting]>([
+    ['a slow probe', () => watched().respondSlowly([2], 2_500)],
+    ['a clean restart that interrupted no writes', () => watched().restart(2)],
+    ['a restart in its turn that took a partition offline', () => withSingleReplica().takeTurn(2).restart(2)],
+    ['a stall as a broker rejoins after its turn', () => stall(watched().takeTurn(2).restart(2, 5))],
+    ['minutes in which a partition stays offline', () => withSingleReplica().kill(2).pass(120)],
+  ])('but not after %s', (_, play) => {
+    expect(waits(play())).toEqual([])
+  })
+
+  it('from the first pause of a broker until it is unstable', () => {
+    const cluster = watched().pauseBroker(2, 6, 9)
+    const isRefused = (): boolean =>
+      cluster.mayStop(3).causes.some((cause) => ['just_interrupted', 'unstable_server'].includes(cause))
+    const seen = new Set<boolean>()
+    cluster.repeat(8, () => cluster.repeat(11, () => seen.add(cluster.pass(1) && isRefused())).pauseBroker(2, 6, 9))
+    expect([...seen]).toEqual([true])
+  })
+
+  it('and says so, also after a restart of the exporter', async () => {
+    const cluster = stall(watched())
+    expect(cluster.mayStop(3).text).toMatch(
+      /^Not yet: .*writes waited or failed \d s ago, and a stop needs a quiet minute/,
+    )
+    await cluster.restartExporter(() => cluster.pause(10))
+    expect([waits(cluster.pass(15)), waits(cluster.pass(40))]).toEqual([[1, 2, 3], []])
   })
 })
 
