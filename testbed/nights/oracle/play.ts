@@ -91,11 +91,15 @@ async function begin(site: Site): Promise<void> {
 }
 
 /**
- * Waits until the critical alerts of the last episode have resolved. Until then `may-stop` refuses most stops, which
- * would leave the oracle no yes to judge.
+ * Waits until the critical alerts of the last episode have resolved, and its quiet minute is over. Until then `may-stop`
+ * refuses most stops, which would leave the oracle no yes to judge.
  */
 async function letAlertsResolve({ exporter }: Site): Promise<void> {
-  const haveResolved = async (): Promise<boolean> => !(await exporter.status()).text.includes('still firing')
+  const haveResolved = async (): Promise<boolean> => {
+    // Ask about two brokers, because the one at fault need not wait.
+    const answers = await Promise.all([1, 2].map((id) => exporter.mayStop('GET', `broker=${id}`)))
+    return ![await exporter.status(), ...answers].some(({ text }) => /still firing|quiet minute/.test(text))
+  }
   await within(RESOLVE_DEADLINE_MS, haveResolved, 1_000)
 }
 
