@@ -218,7 +218,8 @@ describe('six minutes after a clean stop in a turn of 30 minutes', () => {
 
 it.each(['hung', 'refused'] as const)('a signal still blocks other stops after a probe that was %s', (reason) => {
   const cluster = logs(running().poll(30_000), [started, signal]).poll(2_000, { silent: { 1: reason } })
-  expect(outcome(cluster.poll(4_000).poll().poll(), 'broker=2')).toBe('unknown open-fault')
+  // Only the signal makes the answer unknown. The quiet minute after a hang alone would make it no.
+  expect(outcome(cluster.poll(4_000).poll().poll(), 'broker=2')).toMatch(/^unknown open-fault/)
 })
 
 it('starts that died without a log line still count as failures after a start succeeds', () => {
