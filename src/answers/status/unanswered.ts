@@ -25,6 +25,9 @@ const subjects: Readonly<Record<RequestSubject, string>> = {
 
 export const asksAgain = 'The exporter asks again by itself.'
 
+/** After a test of the authorizer was lost with its connection, the exporter waits for a day. Only a restart ends that sooner. */
+export const unansweredMetadataAdvice = `A request for topic metadata is unanswered. Check the brokers' load and their authorizer. ${asksAgain} If other clients get metadata again and the exporter does not within 6 minutes, restart the exporter.`
+
 const mayBeLost = `The request may be delayed in the broker, or lost in the network. ${asksAgain}`
 
 export function unansweredText(fault: ShownFault<'request_unanswered'>, situation: Situation): Wording {

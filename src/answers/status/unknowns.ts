@@ -14,7 +14,7 @@ import { isMetadataUnanswered } from '../../engine/questions/pending-metadata.ts
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { requestQuotaText } from './request-quota.ts'
 import type { Wording } from './finding.ts'
-import { asksAgain, unwatchedText } from './unanswered.ts'
+import { unansweredMetadataAdvice, unwatchedText } from './unanswered.ts'
 import { subjectOf } from './partitions.ts'
 import { withSizeAsCause } from './size-limit.ts'
 import { listingAdvice } from './unlisted-zookeeper.ts'
@@ -80,9 +80,7 @@ export function unconfirmedFollowersText({ brokers: ids }: ShownFault<'follower_
 export function partitionsUnknownText(state: State): Wording {
   return withSizeAsCause(state, {
     text: 'Brokers answer, but it is not known whether every partition is served.',
-    advice: isMetadataUnanswered(state)
-      ? `A request for topic metadata is unanswered. Check the brokers' load and their authorizer. ${asksAgain}`
-      : 'See below what the exporter could not read.',
+    advice: isMetadataUnanswered(state) ? unansweredMetadataAdvice : 'See below what the exporter could not read.',
   })
 }
 

@@ -2,13 +2,15 @@
  * The repeats (further copies) of one unanswered request. Each repeat has its own connection, which stays open for a
  * late response.
  */
+import { randomUUID } from 'node:crypto'
 import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import type { Clock } from '../../../model/time/instant.ts'
 import type { Call } from '../api.ts'
 import { Connection } from '../connection.ts'
+import { metadataCall } from '../metadata.ts'
 import { outcomeOfClose, type Sender } from './lane-connection.ts'
-import type { Attempt } from './schedule.ts'
+import { dayMs, metadataExpiresAt, type Attempt } from './schedule.ts'
 
 export interface Repeat extends Attempt {
   /**
@@ -24,12 +26,18 @@ const connectMs = 5_000
  * refused has cost no thread.
  */
 const attemptPauseMs = 5_000
+/** How long a prompt authorizer may take for one topic. One that needs longer may need hours for all topics. */
+const promptAuthorizerMs = 1_000
+/** The pause before the next test of an authorizer that has responded slowly. */
+const retestMs = 60_000
 
 export class RequestRepeats {
   readonly #address: Address
   readonly #clock: Clock
   readonly #unanswered = new Map<Connection, Repeat>()
   #nextAttemptAt = -Infinity
+  /** The last test before a renewal: its connection, and the earliest time of the next test. */
+  #test: { readonly connection: Connection; nextAt: number } | undefined
 
   constructor(address: Address, clock: Clock) {
     this.#address = address
@@ -59,16 +67,19 @@ export class RequestRepeats {
     { probeMs, isRenewal }: { readonly probeMs: number; readonly isRenewal: boolean },
   ): Promise<ReturnType<typeof outcomeOfClose> | undefined> {
     if (this.#clock().mono < this.#nextAttemptAt) return undefined
+    if (isRenewal && this.#clock().mono < (this.#test?.nextAt ?? -Infinity)) return undefined
     this.#nextAttemptAt = Infinity
     const deadlineMs = responseDeadlineMs(connectMs, probeMs)
     const opened = await Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, deadlineMs)
-    const sentAt = this.#clock().mono
-    this.#nextAttemptAt = sentAt + attemptPauseMs
+    this.#nextAttemptAt = this.#clock().mono + attemptPauseMs
     if (!opened.ok) return undefined
     const connection = opened.value
     try {
+      if (isRenewal && (callIfDue(connection) === undefined || !(await this.#passesTest(connection, probeMs))))
+        return undefined
       const call = callIfDue(connection)
       if (call === undefined) return undefined
+      const sentAt = this.#clock().mono
       const repeat: Repeat = { since: sentAt, isRenewal }
       const expired = isRenewal ? [...this.#unanswered.keys()] : []
       this.#unanswered.set(connection, repeat)
@@ -85,7 +96,35 @@ export class RequestRepeats {
     }
   }
 
+  /**
+   * The test before a renewal, without which each renewal would leave another handler in a slow authorizer. A request
+   * for no topic cannot block, so it tests the network. A request for one topic then tests the authorizer. The topic's
+   * name is new, because an authorizer may have cached every known one. If that request gets no response, it may hold a
+   * handler, so the next test waits for a day.
+   */
+  async #passesTest(connection: Connection, probeMs: number): Promise<boolean> {
+    const none = metadataCall(connection.versions, 'none')
+    const one = metadataCall(connection.versions, [`kafka-ha-exporter-test-${randomUUID()}`])
+    if (none === undefined || one === undefined) return true
+    const since = this.#clock().mono
+    this.#test?.connection.destroy()
+    const test = (this.#test = { connection, nextAt: since + dayMs })
+    const pinged = await connection.send(none, responseDeadlineMs(connectMs, probeMs))
+    const sentAt = this.#clock().mono
+    if (!pinged.ok) {
+      test.nextAt = metadataExpiresAt({ since, closedAt: pinged.failure.reason === 'hung' ? undefined : sentAt })
+      return false
+    }
+    const response = await connection.send(one, Infinity)
+    const tookMs = this.#clock().mono - sentAt
+    if (!response.ok && outcomeOfClose(one.api, connection, tookMs, probeMs) === 'lost') return false
+    test.nextAt = this.#clock().mono + retestMs
+    return response.ok && tookMs < promptAuthorizerMs + probeMs
+  }
+
   forget(): void {
+    this.#test?.connection.destroy()
+    this.#test = undefined
     for (const connection of this.#unanswered.keys()) this.#drop(connection)
   }
 

@@ -3,8 +3,11 @@
  * and a broker that only looks like that loses at most three request handlers.
  */
 import { describe, expect, it } from 'vitest'
-import type { ApiName } from '../../../../src/collect/kafka/api.ts'
+import type { ApiName, ApiVersions } from '../../../../src/collect/kafka/api.ts'
+import { metadataCall } from '../../../../src/collect/kafka/metadata.ts'
+import { success } from '../../../../src/model/helpers/result.ts'
 import type { ReceivedRequest } from '../../../../testbed/fake-kafka/broker.ts'
+import { requestedTopicCount } from '../../../../testbed/fake-kafka/protocol/requests.ts'
 import { callOf, deadlineMs, GatedBrokers, type GatedBroker } from '../../../support/gated-brokers.ts'
 
 const polled = ['ListOffsets', 'ListGroups', 'Produce', 'DescribeLogDirs', 'Fetch'] as const
@@ -108,6 +111,65 @@ it.each([
   // After ten minutes, the fake would close these connections as idle.
   await poll(590, ['ListOffsets', 'ListGroups'])
   expect(maxBusy).toBe(3)
+})
+
+describe('the test before a renewal of metadata', () => {
+  /** One broker, whose authorizer is asked about every topic that a request names. */
+  async function authorizing() {
+    const cluster = new GatedBrokers()
+    const broker = await cluster.add()
+    const pool = cluster.pool()
+    const state = { isWaiting: false, isRead: false }
+    const allTopics = (versions: ApiVersions) => {
+      const call = metadataCall(versions, 'all')
+      return call && { ...call, decode: success }
+    }
+    async function poll(seconds: number): Promise<boolean> {
+      state.isRead = false
+      for (let passed = 0; passed < seconds; passed += stepSeconds) {
+        if (!state.isWaiting) {
+          state.isWaiting = true
+          void pool.request(broker.address, allTopics, deadlineMs).then(({ ok }) => {
+            state.isWaiting = false
+            state.isRead ||= ok
+          })
+        }
+        await cluster.pass(stepSeconds)
+      }
+      return state.isRead
+    }
+    await poll(4)
+    return { ...broker, poll }
+  }
+  const namesTopics = (request: ReceivedRequest): boolean =>
+    request.api === 'Metadata' && requestedTopicCount(request) !== 0
+
+  it('leaves three handlers in a hung authorizer, and reads again once that responds', async () => {
+    const { handlers, poll } = await authorizing()
+    handlers.block(namesTopics)
+    expect([await poll(580), handlers.maxHeld]).toEqual([false, 3])
+    handlers.thaw()
+    expect(await poll(10)).toBe(true)
+  })
+
+  it('is not sent again for a day if a proxy has closed its connection', async () => {
+    const { handlers, poll } = await authorizing()
+    handlers.block(namesTopics)
+    handlers.onRequest = (request) => void (namesTopics(request) && closeSoon(request))
+    expect([await poll(700), handlers.maxHeld]).toEqual([false, 3])
+  })
+
+  it('allows a renewal if only large responses were lost', async () => {
+    const { handlers, poll } = await authorizing()
+    handlers.onRequest = (request) => {
+      if (request.api !== 'Metadata' || requestedTopicCount(request) !== undefined) return
+      handlers.link.drop([request.socket])
+      closeSoon(request)
+    }
+    expect(await poll(200)).toBe(false)
+    handlers.onRequest = () => undefined
+    expect(await poll(70)).toBe(true)
+  })
 })
 
 it('a hung disk holds three handlers, also if a request for metadata is lost later', async () => {
