@@ -7,6 +7,8 @@ import { capitalize } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { TypedFinding, Wording } from '../../answers/status/finding.ts'
 import { headlineOf } from '../../answers/status/findings.ts'
+import { unansweredMetadataAdvice } from '../../answers/status/unanswered.ts'
+import { isMetadataUnanswered } from '../../engine/questions/pending-metadata.ts'
 import { findingsOfFaults, leadingKinds, trailingKinds } from '../../answers/status/notice-text.ts'
 import { silentTopicAdvice } from '../../answers/status/silent-topics.ts'
 import { findingOf } from '../../answers/status/problem-text.ts'
@@ -373,7 +375,11 @@ function withoutFinding(alert: Alert, state: State): Wording {
     // The headline says why the state is unknown.
     const { summary: why, advice } = headlineOf(state)
     const hasNoAccess = shownFaults(state, ['no_access']).length > 0
-    return { text: why, advice: hasNoAccess ? advice : "Check the exporter's log and its ACLs." }
+    if (hasNoAccess) return { text: why, advice }
+    return {
+      text: why,
+      advice: isMetadataUnanswered(state) ? unansweredMetadataAdvice : "Check the exporter's log and its ACLs.",
+    }
   }
   return { text: by === undefined ? summary : `${capitalize(titleOf(alert))}.` }
 }
