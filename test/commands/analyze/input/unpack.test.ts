@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import { gzipSync } from 'node:zlib'
+import { constants, gzipSync, zstdCompressSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { unpack } from '../../../../src/commands/analyze/input/unpack.ts'
 import { tarOf, zipOf } from '../archives.ts'
@@ -24,6 +24,8 @@ function zstdFrame(content: string | Buffer, windowLog = 20): Buffer {
   header.writeUIntLE((content.length << 3) | 1, 6, 3)
   return Buffer.concat([header, Buffer.from(content)])
 }
+/** Its content is too short to be compressed, so only the checksum shows a change. */
+const withChecksum = zstdCompressSync('0123456789', { params: { [constants.ZSTD_c_checksumFlag]: 1 } })
 const skippable = Buffer.from('502a4d180400000001020304', 'hex')
 
 describe('an archive on standard input', () => {
@@ -58,14 +60,15 @@ describe('an archive on standard input', () => {
   })
 
   it.each([
-    ['a large window', zstdFrame(lost, 30), 'needs 1 GiB of memory, and the limit is 128 MiB: extract the file first'],
-    ['a large window in a later frame', Buffer.concat([zstdFrame('\n'), zstdFrame(lost, 28)]), 'needs 256 MiB'],
-    ['a large single segment', Buffer.from('28b52ffda000000040', 'hex'), 'needs 1 GiB'],
-    ['two of the largest windows', zstdFrame(zstdFrame(lost, 27), 27), 'the limit is 64 MiB'],
-    ['an oversized block', Buffer.from('28b52ffd0088faffff0a', 'hex'), 'invalid zstd data'],
-    ['no end', zstdFrame(lost).subarray(0, 20), 'unexpected EOF'],
+    ['a large window', zstdFrame(lost, 30), 'exceeds 128 MiB: extract the file first (zstd -d --long=31)'],
+    ['a large window in a later frame', Buffer.concat([zstdFrame('\n'), zstdFrame(lost, 28)]), 'exceeds 128 MiB'],
+    ['a large single segment', Buffer.from('28b52ffda000000040', 'hex'), 'exceeds 128 MiB'],
+    ['two of the largest windows', zstdFrame(zstdFrame(lost, 27), 27), 'exceeds 64 MiB'],
+    ['an oversized block', Buffer.from('28b52ffd0088faffff0a', 'hex'), 'corruption'],
+    ['no end', zstdFrame(lost).subarray(0, 20), 'unexpected end of file'],
+    ['a flipped bit', withChecksum.with(-10, withChecksum.readUInt8(withChecksum.length - 10) ^ 1), 'checksum'],
   ])('is refused if it is zstd with %s', async (_, bytes, reason) => {
-    const { code, err } = await run(['-'], bytes)
+    const { code, err } = await run(['-'], Buffer.from(bytes))
     expect([code, err]).toEqual([1, expect.stringContaining(reason)])
   })
 
