@@ -73,6 +73,8 @@ export interface LogFileFacts {
   readonly logsConnections: boolean
   /** Set for a log of the exporter in which no line reports a cluster event. */
   readonly lacksJournal?: true
+  /** Set if a line mentions ZooKeeper. Without one, the log may be from KRaft even if nothing shows that. */
+  readonly mentionsZooKeeper?: true
   readonly bytes: number
   readonly firstAt: number | undefined
   readonly lastAt: number | undefined

@@ -203,3 +203,61 @@ it("identifies the broker by the prefix of a partition's log line", async () => 
   const { files } = await analyzed(line(0, `INFO ${stale}`, 'kafka.cluster.Partition'))
   expect(files).toMatchObject([{ node: 5 }])
 })
+
+describe("a broker's removal", () => {
+  const controller = (second: number, text: string): string =>
+    line(second, `INFO [Controller id=2] ${text}`, 'kafka.controller.KafkaController')
+  const removal = [
+    controller(30, 'Broker failure callback for 1'),
+    line(
+      30,
+      'INFO [Controller id=2 epoch=1] Partition a-0 state changed to (Leader:2,ISR:2,LeaderEpoch:1,ControllerEpoch:1) after removing replica 1 from the ISR as part of transition to OfflineReplica',
+      'state.change.logger',
+    ),
+    controller(50, 'New broker startup callback for 1'),
+  ]
+  it.each<[reason: string, logBegins: number, title: string, hasImpact: boolean]>([
+    ['a controlled shutdown may precede the log', 29, 'Broker 1 left the cluster (the logs do not show why)', false],
+    ['the log would show a controlled shutdown', 0, 'Broker 1 failed for an unknown reason', true],
+  ])('%s', async (_reason, logBegins, title, hasImpact) => {
+    const { incidentReports } = await analyzed(controller(logBegins, 'Processing automatic election'), ...removal)
+    expect(incidentReports.map((report) => [report.title, report.impact !== null])).toEqual([[title, hasImpact]])
+  })
+})
+
+it.each([
+  ['INFO [KafkaServer id=1] Controlled shutdown succeeded', false],
+  ['WARN [KafkaServer id=1] Proceeding to do an unclean shutdown as all the attempts failed', true],
+])('if a log ends in a shutdown after "%s", impact is %s', async (handover, hasImpact) => {
+  const lines = [leads('1,2'), ...stopping, line(11, handover), line(20, 'INFO Waiting')]
+  expect((await analyzed(...lines)).incidentReports.map(({ impact }) => impact !== null)).toEqual([hasImpact])
+})
+
+it('a ZooKeeper server that refuses a connection, and closes one as it joins, has not exited', async () => {
+  const election = (second: number, text: string): string =>
+    line(second, `WARN ${text}`, 'org.apache.zookeeper.server.quorum.QuorumCnxManager')
+  const titles = await titlesOf(
+    election(10, 'Cannot open channel to 2 at election address /10.0.0.2:3888'),
+    'java.net.ConnectException: Connection refused',
+    election(11, 'Send worker leaving thread  id 2 my id = 3'),
+  )
+  expect(titles).toEqual(['ZooKeeper server 2 was down (connection refused)'])
+})
+
+it.each([
+  ['INFO [KafkaServer id=1] started', false],
+  ['INFO Connecting to zookeeper on zk1:2181', true],
+])('beside "%s", the note on a missing ZooKeeper log is %s', async (text, hasNote) => {
+  const { out } = await run(['-'], `${line(0, text)}\n`)
+  expect(out.includes('no ZooKeeper log')).toBe(hasNote)
+})
+
+it.each([
+  ['UnsupportedVersionException', true],
+  ['DuplicateBrokerRegistrationException', false],
+])("a controller's repeated %s at a registration is quoted: %s", async (exception, isQuoted) => {
+  const refusal = `INFO [QuorumController id=101] registerBroker: event failed with ${exception} in 388 microseconds. Exception message: Unable to register`
+  const lines = [1, 3, 5].map((second) => line(second, refusal, 'org.apache.kafka.controller.QuorumController'))
+  const { out } = await run(['-'], `${lines.join('\n')}\n`)
+  expect(out.includes(`${exception} in 388 microseconds. Exception message: Unable to register`)).toBe(isQuoted)
+})

@@ -256,6 +256,7 @@ class LogPart {
   #hasInfo = false
   #logsConnections = false
   #hasJournal = false
+  #mentionsZooKeeper = false
 
   constructor(name: string, labels: readonly string[]) {
     this.name = name
@@ -275,6 +276,7 @@ class LogPart {
     this.#begins.zookeeper ??= line.text.includes('.zookeeper.server.') ? line.at : undefined
     // Look for evidence of a client application only until a line has shown that this is a server's log.
     if (this.#begins.kafka === undefined) this.#hasClientMark ||= kafkaClientMark.test(line.text)
+    this.#mentionsZooKeeper ||= /zookeeper/i.test(line.text)
     this.#isKraft ||= kraftServer.test(line.text)
     this.owner.line(line.text)
   }
@@ -324,6 +326,7 @@ class LogPart {
       hasInfo: this.#hasInfo,
       logsConnections: this.#logsConnections,
       ...(roles.includes('exporter') && !this.#hasJournal && { lacksJournal: true }),
+      ...(this.#mentionsZooKeeper && { mentionsZooKeeper: true }),
       bytes: Math.round(bytes),
       firstAt,
       lastAt,

@@ -15,10 +15,10 @@ export interface RepeatedFailure extends ProofLine {
 const minCount = 3
 const maxShown = 3
 
-/** Kafka logs a refused client only at INFO, whereas most other failures at INFO are retried and pass. */
-const isRefusal = ({ text }: ProofLine): boolean => /^Failed (?:re-)?authentication/.test(text)
+/** Kafka logs a refused client or server only at INFO, whereas most other failures at INFO are retried and pass. */
+const isRefusal = ({ text }: ProofLine): boolean => /^(?:Failed (?:re-)?authentication|register)/.test(text)
 
-/** The first line of each kind. Refused clients come first, and then the most frequent kinds. */
+/** The first line of each kind. Refusals come first, and then the most frequent kinds. */
 export function repeatedFailuresOf({ quietFailures, record }: InputReading): readonly RepeatedFailure[] {
   const frequent = quietFailures.filter(({ count, isOverflow }) => count >= minCount && !isOverflow)
   if (frequent.length === 0) return []

@@ -106,11 +106,12 @@ export function brokerDowntimeOf(outages: readonly ExplainedOutage[], context: C
       const isEndUnknown = hasOnlyTimedOut(outage)
       const latestEnd = endOf(outage, ofBroker[index + 1])
       const until = isEndUnknown ? Math.min(latestEnd, lastTimeoutOf(outage)) : latestEnd
-      const { from, earliestFrom, isExact } = startOf(outage, context)
+      const { from, earliestFrom, isExact, hasHandedOver = false } = startOf(outage, context)
       const loggedRemoval = removalOf(outage)
       const assumedRemoval = hasAllLogs ? until : Math.max(from, Math.min(earliestFrom + maxSessionTimeoutMs, endsAt))
       // After a controlled shutdown, no partition waits for the broker.
-      const removedAt = Math.min(loggedRemoval ?? assumedRemoval, isCleanStop(outage.cause) ? from : openEnd, until)
+      const isAwaited = !hasHandedOver && !isCleanStop(outage.cause)
+      const removedAt = Math.min(loggedRemoval ?? assumedRemoval, isAwaited ? openEnd : from, until)
       return {
         id,
         from,
@@ -149,17 +150,27 @@ const handoverEnds: ReadonlySet<string> = new Set([
 function startOf(
   { process, from, backAt = openEnd, cause, downtime, isOnlyRestart, observations }: ExplainedOutage,
   { record, processes }: Context,
-): Pick<BrokerDown, 'from' | 'earliestFrom' | 'isExact'> {
+): Pick<BrokerDown, 'from' | 'earliestFrom' | 'isExact'> & { readonly hasHandedOver?: boolean } {
   const isOwn = (event: TimedEvent): boolean =>
     event.component !== 'zookeeper' && processes.writerOf(event) === process.id
   const dropped = observations.find(({ kind }) => kind === 'expired' || kind === 'fenced' || kind === 'removed')
+  if (cause.mayBeClean === true) {
+    const at = dropped?.at ?? from
+    return { from: at, earliestFrom: at, isExact: false, hasHandedOver: true }
+  }
   if (cause.how === 'stop') {
     const lines = between(record.events, from, downtime?.start?.at ?? backAt)
     // A broker serves clients until its controlled shutdown is over, and that can take minutes.
-    const left = lines.find((event) => handoverEnds.has(event.event) && isOwn(event)) ?? dropped
+    const handover = lines.find((event) => handoverEnds.has(event.event) && isOwn(event))
+    const left = handover ?? dropped
     const isUnfinished = cause.isUnfinished === true
     const at = left?.at ?? (isUnfinished ? (downtime?.start?.at ?? openEnd) : from)
-    return { from: at, earliestFrom: at, isExact: !isUnfinished }
+    return {
+      from: at,
+      earliestFrom: at,
+      isExact: !isUnfinished,
+      hasHandedOver: handover?.event === 'kafka_controlled_shutdown_ok',
+    }
   }
   // Whether the broker was repeating an error up to its last line. It would have logged further repeats while it ran,
   // so that last line gives the time of its exit.

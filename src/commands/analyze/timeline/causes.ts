@@ -2,7 +2,7 @@
  * Decides why a process was down or unreachable: clean shutdown, crash, pause or network partition. The rules at the
  * end of the file are tried in order. The first match supplies the cause and the lines that prove it.
  */
-import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
+import { isTimeout, type LogFileFacts, type TimedEvent } from '../parsed-logs.ts'
 import { isElectionClose, isTransient, type ProcessOutage } from './process-outages.ts'
 import { loggedProcessName } from './processes.ts'
 import type { Observation, ObservationKind } from './observations.ts'
@@ -19,6 +19,8 @@ export interface OutageCause {
   readonly detail?: string | undefined
   /** A shutdown was requested, but no line shows its end. */
   readonly isUnfinished?: true
+  /** The broker may have handed over its partitions before the logs begin. */
+  readonly mayBeClean?: true
 }
 
 export interface ExplainedOutage extends ProcessOutage {
@@ -31,9 +33,9 @@ export const isCleanStop = ({ how, detail }: Pick<OutageCause, 'how' | 'detail'>
 const maxProofLines = 3
 const immediateMs = 1000
 
-export function explain(outage: ProcessOutage): ExplainedOutage {
+export function explain(outage: ProcessOutage, files: readonly LogFileFacts[]): ExplainedOutage {
   for (const rule of rules) {
-    const cause = rule(outage)
+    const cause = rule(outage, files)
     if (cause !== undefined) return { ...outage, cause }
   }
   const because = [reason('the logs do not show the cause', outage.observations.slice(0, 1))]
@@ -74,7 +76,7 @@ const timeoutsIn = (outage: ProcessOutage): readonly Observation[] =>
       !isOwn && (kind === 'timeout' || (kind !== 'alone' && isTimeout(event.fields.reason ?? ''))),
   )
 
-type Rule = (outage: ProcessOutage) => OutageCause | undefined
+type Rule = (outage: ProcessOutage, files: readonly LogFileFacts[]) => OutageCause | undefined
 
 /** The lines about a process's exit. Excludes lines after the restart, which come from the next process. */
 export const exitLinesOf = (outage: ProcessOutage, ...kinds: ObservationKind[]): readonly Observation[] =>
@@ -189,11 +191,33 @@ const closedItsSession: Rule = (outage) => {
   return { how: 'stop', because: [reason('it closed its ZooKeeper session instead of letting it expire', closed)] }
 }
 
+/** A controlled shutdown usually hands over the partitions within this time before the broker is removed. */
+const handoverMs = 20_000
+
+/**
+ * A controller also removes a broker after a controlled shutdown. So a removal at the start of a log is no failure,
+ * unless a line shows that the broker's session or a request timed out.
+ */
+const removedAtLogStart: Rule = (outage, files) => {
+  const removed = ofKind(outage, 'removed', 'fenced')
+  const [first] = removed
+  const hasTimedOut = untilBack(outage).some(
+    ({ kind, event }) => kind === 'expired' || kind === 'timeout' || event.event === 'kraft_broker_fenced',
+  )
+  if (first === undefined || hasTimedOut) return undefined
+  const coversHandover = ({ file, node, firstAt = openEnd }: LogFileFacts): boolean =>
+    (file === first.event.file || (node !== undefined && node === first.by)) && firstAt <= first.at - handoverMs
+  if (files.some(coversHandover)) return undefined
+  const because = [reason('the cluster dropped it, and the logs begin too late to show a controlled shutdown', removed)]
+  return { how: 'unknown', because, detail: 'left the cluster (the logs do not show why)', mayBeClean: true }
+}
+
 const socketsClosed: Rule = (outage) => {
   const closed = closedImmediately(outage)
   const [first] = closed
-  // A timeout also closes connections. Only a close before the first timeout indicates that the process exited.
-  if (first === undefined || ofKind(outage, 'timeout').some(({ at }) => at <= first.at)) return undefined
+  // A timeout also closes connections, and so does a server that has just started. Only a close before the first
+  // timeout and the first refused connection indicates that the process exited.
+  if (first === undefined || ofKind(outage, 'timeout', 'refused').some(({ at }) => at <= first.at)) return undefined
   const isServer = outage.process.role === 'zookeeper'
   if (!isServer && ofKind(outage, 'expired', 'fenced', 'removed').length === 0) return undefined
   const because = [reason('its connections closed immediately, as they do when a process exits', closed)]
@@ -238,6 +262,7 @@ const rules: readonly Rule[] = [
   keptRunning,
   requestedControlledShutdown,
   closedItsSession,
+  removedAtLogStart,
   socketsClosed,
   timedOut,
   refusedConnections,

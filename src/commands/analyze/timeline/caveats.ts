@@ -55,7 +55,7 @@ export function caveatsOf(record: ParsedLogs, processes: ProcessResolver): strin
   else if (!processes.kraft && record.files.length > 0) {
     if (!has('broker'))
       notes.push("the input has no broker log, so Kafka's reaction and the owners of the sessions are unknown")
-    if (!has('zookeeper'))
+    if (!has('zookeeper') && record.files.some(({ mentionsZooKeeper }) => mentionsZooKeeper))
       notes.push("the input has no ZooKeeper log, so sessions and the quorum are known only from the brokers' logs")
   }
   for (const { session, id } of processes.inferredHolders) {

@@ -51,7 +51,7 @@ export function timelineOf(parsed: ParsedLogs): Timeline {
   const connectivity = connectivityOf(record.events, processes)
   const states = memberStatesOf(record, processes, ownLogs, connectivity)
   const outages = processOutagesOf(record, processes, states, ownLogs, connectivity)
-    .map(explain)
+    .map((outage) => explain(outage, record.files))
     .filter((outage) => !isOrdinaryClose(outage, processes))
   const exporterView = exporterViewOf(record, processes)
   const zookeeperGaps = zookeeperLossesOf(record, processes)
