@@ -7,7 +7,7 @@ import { joinHtml, markup, type Html } from '../../model/text/html.ts'
 import type { TimelineRow } from '../../model/records/incident.ts'
 import { count, truncate } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
-import { sentence } from './sentence.ts'
+import { keptTogether } from './sentence.ts'
 import { trackWidths } from './style.ts'
 import { atLeast } from './summary.ts'
 import { clockText, dateText, dayMs, momentText, timeSince, utc, zoneText } from './time.ts'
@@ -77,7 +77,7 @@ function rowHtml(row: ChartRow, window: TimeWindow, grid: string, describe: (per
   const name = truncate(row.name, maxLabelLength)
   const summary = `${name}: ${states.map((state) => stateNames[state]).join(', ')}`
   const stretched = markup`<svg viewBox="0 0 ${columnCount} 20" preserveAspectRatio="none"><path class="tl-grid" d="${grid}"/>${bars}</svg>`
-  return markup`<div class="tl-row${row.isAffected && ' tl-affected'}"><span class="tl-name">${sentence(name)}</span><div class="tl-track"><svg role="img" aria-label="${summary}">${stretched}${tooltips}${labels}</svg></div></div>`
+  return markup`<div class="tl-row${row.isAffected && ' tl-affected'}"><span class="tl-name">${keptTogether(name)}</span><div class="tl-track"><svg role="img" aria-label="${summary}">${stretched}${tooltips}${labels}</svg></div></div>`
 }
 
 /** One row without labels or an axis, for an element of the class `tl`. `text` says what it shows. */
@@ -152,7 +152,7 @@ function periodList(
 ): Html | false {
   const all = rows.flatMap((row) => row.periods).sort((a, b) => a.from - b.from)
   const listed = longest(all, maxListedPeriods)
-  const items = listed.map((period) => markup`<li>${sentence(describe(period))}</li>`)
+  const items = listed.map((period) => markup`<li>${keptTogether(describe(period))}</li>`)
   const more = all.length > listed.length && markup`<li>and ${count(all.length - listed.length, 'shorter period')}</li>`
   const attribute = id !== undefined && markup` id="${id}"`
   return all.length > 0 && markup`<details${attribute}><summary>As text</summary><ul>${items}${more}</ul></details>`
