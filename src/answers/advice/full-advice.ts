@@ -46,7 +46,7 @@ export function cautionsBeside(
     ...keepDiskText(omitted, situation),
     // Include each problem's own steps. The next steps omit the wait for a server that also has an action, but the
     // caution of that wait still applies.
-    ...ofSteps([...steps, ...problems.flatMap((problem) => problem.steps)]),
+    ...ofSteps([...steps, ...problems.flatMap((problem) => problem.steps)]).filter(({ withStep }) => withStep !== true),
     ...obstaclesOf(situation, steps),
     ...problems.flatMap((problem) => cautionsOfProblem(situation, problem)),
   ]

@@ -4,7 +4,7 @@ import { combinedVoters, storageFormat } from '../../engine/questions/servers/co
 import type { Situation } from '../../engine/situation.ts'
 import { tool, toolsDuringFault } from './commands.ts'
 import { idsOf, type Step } from './recovery.ts'
-import { caution, withCommand, type AdviceLine } from './sentences.ts'
+import { cautionWithStep, withCommand, type AdviceLine } from './sentences.ts'
 import type { StepWords } from './step-words.ts'
 
 export function newDiskText(steps: readonly Step[], situation: Situation): readonly AdviceLine[] {
@@ -50,8 +50,7 @@ export function newVoterWords(step: Step, situation: Situation): StepWords {
       ifForwardedToFormerLeader,
     ],
     cautions: [
-      caution(
-        'change',
+      cautionWithStep(
         `If controller ${id} was formatted with --standalone or --initial-controllers, change no voter, and follow the runbook: its metadata log may differ from the quorum's.`,
       ),
     ],

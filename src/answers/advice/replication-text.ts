@@ -9,7 +9,7 @@ import type { ThrottleKeys } from '../../engine/subjects/partitions/throttles.ts
 import type { Situation } from '../../engine/situation.ts'
 import { tool, toolsDuringFault, type KafkaTools } from './commands.ts'
 import { idsOf, type Step } from './recovery.ts'
-import { caution, withCommand } from './sentences.ts'
+import { caution, cautionWithStep, withCommand } from './sentences.ts'
 import { targetsText, type StepWords, type Words } from './step-words.ts'
 import { sparedBrokers } from './shared-cautions.ts'
 
@@ -43,7 +43,7 @@ export const degradedWords =
       return {
         instruction: `Also check that advertised.listeners of ${broker} has the right inter-broker address.`,
         cautions: [
-          caution('change', `If the fix needs a restart, keep the disk of ${broker} (may-stop --accept=only-copy).`),
+          cautionWithStep(`If the fix needs a restart, keep the disk of ${broker} (may-stop --accept=only-copy).`),
         ],
       }
     if (step.action === 'repair') return { clause: `check ${checksByReason[reason](broker)}`, cautions: [] }

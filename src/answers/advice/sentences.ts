@@ -27,7 +27,10 @@ export type CautionScope =
   | 'clients'
   | 'consumers'
 
-/** What the operator must not do. It is shown even where its step is left out, so it has to be clear on its own. */
+/**
+ * What the operator must not do. Unless it is `withStep`, it is shown even where its step is left out, so it has to
+ * be clear on its own.
+ */
 export interface Caution extends Sentence {
   /** `stop` includes restarts. `change` is about settings and data. */
   readonly against: 'start' | 'stop' | 'change'
@@ -35,6 +38,8 @@ export interface Caution extends Sentence {
   readonly broker?: number
   /** Absent if no other caution can replace this one. */
   readonly scope?: CautionScope | undefined
+  /** It only says how to carry out its step safely, so a text without that step leaves it out. */
+  readonly withStep?: true
   /** The brokers whose disks this caution says to keep. */
   readonly disksOf?: readonly number[]
 }
@@ -48,6 +53,9 @@ export const caution = (against: Caution['against'], text: string, scope?: Cauti
   text,
   scope,
 })
+
+/** A condition for carrying out a step. It is shown wherever that step is, and nowhere else. */
+export const cautionWithStep = (text: string): Caution => ({ against: 'change', text, withStep: true })
 
 /**
  * A caution whose reason a page may leave out. `order` has to be safe to follow without `reason`, so it includes any

@@ -106,7 +106,9 @@ function firstActions(state: State, worded: readonly Worded[]): readonly string[
   // If the action is a check of hosts, leave out the step's own precautions, because that check replaces no disk. It
   // still needs the general cautions, because it may start a broker.
   const own = isForHosts ? [] : precautions.filter((each) => isRisky || isCaution(each))
-  const others = [...worded.flatMap((each) => each.precautions.filter(isCaution)), ...cautionsBeside(state, [])]
+  const others = [...worded.flatMap((each) => each.precautions.filter(isCaution)), ...cautionsBeside(state, [])].filter(
+    ({ withStep }) => withStep !== true,
+  )
   const cautions = unsaid(withEachCautionOnce([...own, ...others], [instruction].filter(isCaution)), [instruction])
   // A bare "Wait for broker 2" would leave the reader to guess why.
   const why = step.reason === 'starting' ? explanations.slice(0, 1) : []

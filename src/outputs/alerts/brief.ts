@@ -17,7 +17,7 @@ import { affectedText } from './affected.ts'
 import { isFixedByNextSteps, titleOf, type AlertText } from './alert-text.ts'
 import { chatSafe } from './chat-safe.ts'
 import { withExtent } from './extent-text.ts'
-import { stepQuotesOf, withoutRepeatedQuotes } from './repeated-quotes.ts'
+import { stepQuotesOf, withoutOthersQuotes, withoutRepeatedQuotes } from './repeated-quotes.ts'
 
 /** The short texts of an alert, by the name of their annotation. An empty text gives no annotation. */
 export interface AlertBrief {
@@ -120,7 +120,8 @@ export function briefOf(alert: Alert, { text, advice }: AlertText, state: State)
   const problem = truncateQuoting(text, maxProblemLength)
   const cautions = textOf(cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason))
   const cause = alertRules[name].severity === 'critical' ? whatIsDown(state) : ''
-  const unsaid = withoutRepeatedQuotes(chatSafe(steps), chatSafe(problem), stepQuotesOf(state))
+  const ownSteps = withoutOthersQuotes(chatSafe(steps), alert, state)
+  const unsaid = withoutRepeatedQuotes(ownSteps, chatSafe(problem), stepQuotesOf(state))
   const [what, how] = [joined(afterSummary(alert, problem, state), cause), toDo(joined(advice, unsaid, cautions))]
   const whole = joined(what, affected, how)
   return {

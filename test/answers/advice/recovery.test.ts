@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
+import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import type { QuorumReplica } from '../../../src/model/facts/kraft.ts'
@@ -48,6 +49,13 @@ describe('a new disk in KRaft mode', () => {
     expect(briefAdviceOf(store.state, { maxLength: 1 })).toContain(
       '--standalone or --initial-controllers, change no voter',
     )
+  })
+
+  it('keeps its caution out of a text that has no room for its step', () => {
+    const { state } = kraft().receives('quorum', quorumOf([...two, old], [fetching]))
+    const steps = [brokerStep('start', [4], 'down'), ...nextSteps(state)]
+    expect(briefAdviceOf(state, { steps, maxLength: 1 })).not.toContain('3002')
+    expect(briefAdviceOf(state, { steps, maxLength: 2_000 })).toContain('change no voter')
   })
 
   it('is not inferred from an observer that has stopped, or from a voter that was removed on purpose', () => {
