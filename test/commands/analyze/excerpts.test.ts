@@ -245,14 +245,6 @@ it('a ZooKeeper server that refuses a connection, and closes one as it joins, ha
 })
 
 it.each([
-  ['INFO [KafkaServer id=1] started', false],
-  ['INFO Connecting to zookeeper on zk1:2181', true],
-])('beside "%s", the note on a missing ZooKeeper log is %s', async (text, hasNote) => {
-  const { out } = await run(['-'], `${line(0, text)}\n`)
-  expect(out.includes('no ZooKeeper log')).toBe(hasNote)
-})
-
-it.each([
   ['UnsupportedVersionException', true],
   ['DuplicateBrokerRegistrationException', false],
 ])("a controller's repeated %s at a registration is quoted: %s", async (exception, isQuoted) => {

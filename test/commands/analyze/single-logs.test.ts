@@ -280,7 +280,8 @@ it("keeps the case of a partition's name in the verdict", async () => {
 it.each([
   ['INFO [RaftManager id=1] Node 100 disconnected.', false],
   ['INFO [MetadataLoader id=1] The loader is still catching up.', false],
-  ['INFO [ReplicaFetcher replicaId=1, leaderId=2, fetcherId=0] Node 2 disconnected.', true],
+  ['INFO [ReplicaFetcher replicaId=1, leaderId=2, fetcherId=0] Node 2 disconnected.', false],
+  ['INFO [KafkaServer id=1] Connecting to zookeeper on zk1:2181', true],
 ])('for the line "%s", a ZooKeeper log is missed: %s', async (text, isMissed) => {
   const { out } = await run(['-'], line(1, text, 'org.apache.kafka.clients.NetworkClient'))
   expect(out.includes('no ZooKeeper log')).toBe(isMissed)
