@@ -361,7 +361,8 @@ describe('a member of a quorum that lost the others', () => {
   it('was not cut off if their machines refused its connections', async () => {
     const { incidents } = await analyzeFiles(join(root, '4.1.1/C/kafka3.log.gz'))
     expect(incidents.map(({ how, nodes }) => [how, ...nodes])).toEqual([
-      ['crash', 1],
+      // The log begins under 20 s before this node is fenced, which is too late to rule out a controlled shutdown.
+      ['unknown', 1],
       ['crash', 2],
     ])
   })
