@@ -451,7 +451,7 @@ describe('delayed probes', () => {
 
 describe('nothing warns after', () => {
   it.each<readonly [string, (cluster: Alerting) => unknown]>([
-    ['one pause', (cluster) => cluster.pauseBroker(2, 15, 40)],
+    ['one pause and its quiet minute', (cluster) => cluster.pauseBroker(2, 15, 80)],
     ['two pauses in five minutes', (cluster) => cluster.repeat(2, () => cluster.pauseBroker(2, 17, 100))],
     ['three pauses, of three brokers', (cluster) => [1, 2, 3].map((id) => cluster.pauseBroker(id, 15, 40))],
     [
