@@ -20,6 +20,15 @@ export interface Repeat extends Attempt {
   readonly isRenewal: boolean
 }
 
+/** The last test before a renewal. */
+interface RenewalTest {
+  readonly connection: Connection
+  /** The earliest time of the next test or renewal, in `mono` ms. */
+  nextAt: number
+  /** The connection closed at once, which is how a proxy refuses a request. One renewal then needs no test. */
+  isRefused?: boolean
+}
+
 const connectMs = 5_000
 /**
  * The pause between attempts to send a repeat. It can be short, because an attempt that got no connection or was
@@ -36,8 +45,7 @@ export class RequestRepeats {
   readonly #clock: Clock
   readonly #unanswered = new Map<Connection, Repeat>()
   #nextAttemptAt = -Infinity
-  /** The last test before a renewal: its connection, and the earliest time of the next test. */
-  #test: { readonly connection: Connection; nextAt: number } | undefined
+  #test: RenewalTest | undefined
 
   constructor(address: Address, clock: Clock) {
     this.#address = address
@@ -103,12 +111,16 @@ export class RequestRepeats {
    * handler, so the next test waits for a day.
    */
   async #passesTest(connection: Connection, probeMs: number): Promise<boolean> {
+    if (this.#test?.isRefused === true) {
+      this.#test = undefined
+      return true
+    }
     const none = metadataCall(connection.versions, 'none')
     const one = metadataCall(connection.versions, [`kafka-ha-exporter-test-${randomUUID()}`])
     if (none === undefined || one === undefined) return true
     const since = this.#clock().mono
     this.#test?.connection.destroy()
-    const test = (this.#test = { connection, nextAt: since + dayMs })
+    const test: RenewalTest = (this.#test = { connection, nextAt: since + dayMs })
     const pinged = await connection.send(none, responseDeadlineMs(connectMs, probeMs))
     const sentAt = this.#clock().mono
     if (!pinged.ok) {
@@ -117,8 +129,9 @@ export class RequestRepeats {
     }
     const response = await connection.send(one, Infinity)
     const tookMs = this.#clock().mono - sentAt
-    if (!response.ok && outcomeOfClose(one.api, connection, tookMs, probeMs) === 'lost') return false
-    test.nextAt = this.#clock().mono + retestMs
+    const outcome = response.ok ? 'answered' : outcomeOfClose(one.api, connection, tookMs, probeMs)
+    test.isRefused = outcome === 'refused'
+    if (outcome !== 'lost') test.nextAt = this.#clock().mono + (test.isRefused ? 0 : retestMs)
     return response.ok && tookMs < promptAuthorizerMs + probeMs
   }
 

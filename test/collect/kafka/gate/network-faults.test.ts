@@ -159,16 +159,21 @@ describe('the test before a renewal of metadata', () => {
     expect([await poll(700), handlers.maxHeld]).toEqual([false, 3])
   })
 
-  it('allows a renewal if only large responses were lost', async () => {
+  it.each(['answered', 'refused'])('allows a renewal if only large responses were lost, and it is %s', async (test) => {
     const { handlers, poll } = await authorizing()
+    const refuseTest = (request: ReceivedRequest): void => {
+      if (test === 'refused' && request.api === 'Metadata' && requestedTopicCount(request) === 1)
+        request.socket.destroy()
+    }
     handlers.onRequest = (request) => {
+      refuseTest(request)
       if (request.api !== 'Metadata' || requestedTopicCount(request) !== undefined) return
       handlers.link.drop([request.socket])
       closeSoon(request)
     }
     expect(await poll(200)).toBe(false)
-    handlers.onRequest = () => undefined
-    expect(await poll(70)).toBe(true)
+    handlers.onRequest = refuseTest
+    expect(await poll(76)).toBe(true)
   })
 })
 
