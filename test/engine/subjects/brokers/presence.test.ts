@@ -88,8 +88,16 @@ describe('a registered broker whose port has closed', () => {
   })
 
   it.each([
-    ['it was out of sync long before', () => adviceAfter(longOutOfSync(), handedOver), /^Wait 17 s for its ZooKeeper/],
-    ['it no longer renews its session', () => adviceAfter(running(inSync), handedOver, 9_000), /^Wait 9 s for its/],
+    [
+      'it was out of sync long before',
+      () => adviceAfter(longOutOfSync(), handedOver),
+      /^Wait 17 s for the ZooKeeper session of/,
+    ],
+    [
+      'it no longer renews its session',
+      () => adviceAfter(running(inSync), handedOver, 9_000),
+      /^Wait 9 s for the ZooKeeper session of/,
+    ],
     ['it is still in its ISRs', () => adviceAfter(running(inSync), inSync), /take over in 17 s/],
   ])('has crashed if %s', (_, advice, expected) => expect(advice()).toMatch(expected))
 })
