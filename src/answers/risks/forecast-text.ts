@@ -60,7 +60,7 @@ const ofDiskSpace: ForecastWording<'disk_almost_full' | 'disk_filling'> = {
           'DescribeLogDirs is not offered, or the exporter lacks the ACL Describe on the cluster',
         ),
         ofBrokers(unread, 'there is no current report'),
-        !coversAnHour && 'Whether a disk fills within an hour: a trend needs the last 6 to 12 minutes.',
+        !coversAnHour && 'Whether a disk fills within an hour: a trend needs the last 6 minutes.',
         watchedMs < minDayHistoryMs && `Whether a disk fills within a day: ${watched}.`,
       ],
     }

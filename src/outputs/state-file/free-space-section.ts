@@ -1,4 +1,4 @@
-/** The state file's section for the history of free space, so that a restart does not end the forecast of a full disk. */
+/** The state file's section for the history of free space, so that a restart loses neither a trend nor the usual low. */
 import * as z from 'zod'
 import type { Clock } from '../../model/time/instant.ts'
 import type { Store } from '../../engine/store.ts'
@@ -6,9 +6,9 @@ import type { RestoredSpace } from '../../engine/subjects/brokers/disks.ts'
 import { lowsMs, type SpaceSample } from '../../engine/subjects/disks/space-history.ts'
 import type { Section } from './file.ts'
 
-/** One low is saved for each such period, and the file is written at least as often. */
+/** The file is written at least this often. */
 const periodMs = 30 * 60_000
-/** The same for the recent samples, which are saved only while a volume has a forecast. */
+/** The same while a volume has a forecast. One of the recent samples is saved for each such period. */
 const recentPeriodMs = 60_000
 const maxVolumes = 500
 
@@ -36,22 +36,21 @@ export function freeSpaceSection(store: Store, clock: Clock): Section {
   return {
     write() {
       const { wall, mono } = clock()
-      const volumes = [...store.state.history.disks.brokers]
+      const directories = [...store.state.history.disks.brokers]
         .flatMap(([broker, { directories }]) => directories.map((directory) => ({ broker, ...directory })))
         .filter(({ space, forecast }) => space.lows.length > 1 || forecast !== undefined)
         .slice(0, maxVolumes)
-        .map(({ broker, newest: { path }, totalBytes = 0, space: { recent, lows }, forecast }) => {
-          const copied = recent.at(-1)?.copied ?? 0
-          const rowOf = (sample: SpaceSample) => [
-            Math.round(wall - mono + sample.at),
-            sample.free,
-            copied - sample.copied,
-          ]
-          const newest = forecast === undefined ? [] : thinned(recent, recentPeriodMs)
-          return { broker, path, totalBytes, lows: thinned(lows, periodMs).map(rowOf), recent: newest.map(rowOf) }
-        })
+      const volumes = directories.map(({ broker, newest: { path }, totalBytes = 0, space: { recent, lows } }) => {
+        const copied = recent.at(-1)?.copied ?? 0
+        const rowOf = (sample: SpaceSample) => [
+          Math.round(wall - mono + sample.at),
+          sample.free,
+          copied - sample.copied,
+        ]
+        return { broker, path, totalBytes, lows: lows.map(rowOf), recent: thinned(recent, recentPeriodMs).map(rowOf) }
+      })
       if (volumes.length === 0) return { parts: {}, changes: [undefined] }
-      const everyMs = volumes.some(({ recent }) => recent.length > 0) ? recentPeriodMs : periodMs
+      const everyMs = directories.some(({ forecast }) => forecast !== undefined) ? recentPeriodMs : periodMs
       return { parts: { freeSpace: volumes }, changes: [Math.floor(mono / everyMs)] }
     },
     read({ freeSpace }) {

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { freeSpaceSection } from '../../../src/outputs/state-file/free-space-section.ts'
 import { isDiskHealthy, isTrendKnown } from '../../../src/engine/tracking/faults/disk-space.ts'
@@ -60,4 +61,29 @@ it.each([
 ])("decides on the day's warning from before a restart if the volume %s", (_, volumes, minutes, isOver) => {
   const { state } = new FillingDisks().play(minutes, volumes)
   expect([state.judgement.disks, isDiskHealthy(state, subject, true)]).toEqual([[], isOver])
+})
+
+it('keeps the usual low of a week ago, and the trend, over a restart', () => {
+  const scene = new FillingDisks().play(2, growing(85, 0))
+  for (let hour = 0; hour < 7 * 24; hour++) scene.pass(59 * 60_000).play(1, growing(50, 0))
+  scene.play(10, growing(50, 0))
+  const parts = JSON.parse(JSON.stringify(sectionOf(scene).write()?.parts)) as Record<string, unknown>
+  const pagesInLoad = (saved: Record<string, unknown>) => {
+    const next = new FillingDisks().setClock(scene.now.wall - new FillingDisks().now.wall)
+    sectionOf(next).read(saved, scene.now.wall)
+    const isTrendKept = isTrendKnown(next.play(1, growing(50, 30)).state, subject, true)
+    return [isTrendKept, next.play(65, growing(50, 30)).state.judgement.disks.map(({ forecast }) => forecast?.pages)]
+  }
+  expect(pagesInLoad(parts)).toEqual([true, []])
+  expect(pagesInLoad({})).toEqual([false, [true, true, true]])
+})
+
+it('opens the part as 2.0.0 wrote it, with all its samples', () => {
+  const path = new URL('../../fixtures/free-space-2.0.0.json', import.meta.url)
+  const { savedAt, freeSpace } = JSON.parse(readFileSync(path, 'utf8')) as { savedAt: number; freeSpace: unknown }
+  const scene = new FillingDisks().setClock(savedAt - new FillingDisks().now.wall)
+  sectionOf(scene).read({ freeSpace }, savedAt)
+  const { restored = [] } = scene.state.history.disks
+  expect(restored.map(({ lows, recent }) => [lows.length, recent.length])).toEqual([[11, 27]])
+  expect(hoursLeft(scene.play(3, (broker, minute) => slowly(broker, minute + before.minute)))).toEqual([11])
 })

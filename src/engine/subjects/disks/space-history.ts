@@ -1,4 +1,4 @@
-/** What is remembered of one log directory's volume: its free space over the last day, and what has used it up. */
+/** What is remembered of one log directory's volume: its free space over the last 8 days, and what has used it up. */
 import { maxListedTopics, type LogDirContents, type TopicContents } from '../../../model/facts/disks.ts'
 import { sumOf, type Point } from './trend.ts'
 
@@ -11,8 +11,8 @@ export interface SpaceSample {
   readonly logBytes?: number | undefined
   /** The bytes that were copied here from other replicas since the history began. Producers did not cause that growth. */
   readonly copied: number
-  /** How many polls since the history began have found new replicas of a notable size in the directory. */
-  readonly additions?: number
+  /** What replicas that are catching up or being moved here will still take. The state file does not keep it. */
+  readonly toCopy?: number
 }
 
 export interface TopicHistory extends TopicContents {
@@ -23,34 +23,28 @@ export interface TopicHistory extends TopicContents {
 export interface SpaceHistory {
   /** The samples of the last minutes, newest last. */
   readonly recent: readonly SpaceSample[]
-  /** The sample with the least free space of every `lowPeriodMs` of the last day. */
+  /** The sample with the least free space of each period of the last 8 days, oldest first. */
   readonly lows: readonly SpaceSample[]
   /** The largest first. Undefined if the last poll did not show the topics. */
   readonly topics: readonly TopicHistory[] | undefined
-  /** What replicas that are catching up or being moved here will still take. */
-  readonly bytesToCopy: number
   /** The number of replicas at the last poll that showed the topics. */
   readonly replicas?: number | undefined
   /** The size of the directory's topics that are too small to be listed. Undefined if the last poll did not show it. */
   readonly unlistedBytes?: number | undefined
 }
 
-export const noSpaceHistory: SpaceHistory = { recent: [], lows: [], topics: undefined, bytesToCopy: 0 }
+export const noSpaceHistory: SpaceHistory = { recent: [], lows: [], topics: undefined }
 
-/** Long enough for four retention cycles (forecast.ts). */
-const recentMs = 26 * 60_000
-/** Over a day, so that the history has yesterday's low at this hour. */
-export const lowsMs = 26 * 3_600_000
-const lowPeriodMs = 300_000
+/** Somewhat longer than the 10 minutes of a trend (forecast.ts). */
+const recentMs = 15 * 60_000
+/** Over a week, so that the history has the low of a weekly job. */
+export const lowsMs = 8 * 86_400_000
+/** One low is kept for each short period of the last hours, which show slow growth, and for each long one before. */
+const lowPeriods = { shortMs: 600_000, shortForMs: 7 * 3_600_000, longMs: 6 * 3_600_000 }
 const minSampleGapMs = 15_000
 const minTopicGapMs = 50_000
-/**
- * New replicas count as an addition if they take this share of the free space, so an empty topic does not. Replicas
- * that arrive every minute and fill the volume within 45 minutes take twice as much.
- */
-const minAdditionShare = 0.01
 
-export interface SpaceReading extends Omit<SpaceSample, 'copied' | 'additions'> {
+export interface SpaceReading extends Omit<SpaceSample, 'copied' | 'toCopy'> {
   /** The size of this directory's partitions. `logBytes` also counts the directories that may share its volume. */
   readonly directoryBytes?: number | undefined
   readonly contents: LogDirContents | undefined
@@ -67,27 +61,20 @@ interface TopicGrowth {
 export function nextSpace(before: SpaceHistory, { contents, directoryBytes, ...reading }: SpaceReading): SpaceHistory {
   const grown = contents && growthOfTopics(before.topics, contents.topics)
   const last = before.recent.at(-1)
+  const { toCopy: wasToCopy = 0 } = last ?? {}
   const unlistedBytes = unlistedBytesOf(directoryBytes, contents)
   const hasNewReplicas = (contents?.replicas ?? 0) > (before.replicas ?? Infinity)
   // Without the topics of both polls, take the growth for the rest of a known copy.
   const newlyCopied =
     contents === undefined || grown === undefined || before.topics === undefined
-      ? Math.min(before.bytesToCopy, Math.max(0, (last?.free ?? 0) - reading.free))
+      ? Math.min(wasToCopy, Math.max(0, (last?.free ?? 0) - reading.free))
       : copiedToDirectory(grown, {
           unlistedGrowth: Math.max(0, (unlistedBytes ?? 0) - (before.unlistedBytes ?? Infinity)),
           hasNewReplicas,
-          lessToCopy: before.bytesToCopy - contents.bytesToCopy,
+          lessToCopy: wasToCopy - contents.bytesToCopy,
         })
-  const bytesToCopy = contents?.bytesToCopy ?? before.bytesToCopy - newlyCopied
-  const addedBytes = newlyCopied + bytesToCopy - before.bytesToCopy
-  const isAddition =
-    addedBytes >= minAdditionShare * reading.free &&
-    (hasNewReplicas || grown?.some(({ topic, previous }) => topic.replicas > (previous?.replicas ?? Infinity)))
-  const sample = {
-    ...reading,
-    copied: (last?.copied ?? 0) + newlyCopied,
-    additions: (last?.additions ?? 0) + (isAddition === true ? 1 : 0),
-  }
+  const toCopy = contents?.bytesToCopy ?? wasToCopy - newlyCopied
+  const sample = { ...reading, copied: (last?.copied ?? 0) + newlyCopied, toCopy }
   return {
     recent: appended(before.recent, sample, minSampleGapMs),
     lows: withLow(before.lows, sample),
@@ -95,7 +82,6 @@ export function nextSpace(before: SpaceHistory, { contents, directoryBytes, ...r
       const earlier = copied === 0 ? levels : levels.map(({ at, level }) => ({ at, level: level - copied }))
       return { ...topic, levels: appended(earlier, { at: sample.at, level: -topic.bytes }, minTopicGapMs) }
     }),
-    bytesToCopy,
     replicas: contents?.replicas ?? before.replicas,
     unlistedBytes,
   }
@@ -149,11 +135,17 @@ function appended<Sample extends { readonly at: number }>(
   return [...(isClose ? samples.slice(0, -1) : samples).filter(({ at }) => newest.at - at <= recentMs), newest]
 }
 
-function withLow(lows: readonly SpaceSample[], sample: SpaceSample): readonly SpaceSample[] {
+function withLow(lows: readonly SpaceSample[], newest: SpaceSample): readonly SpaceSample[] {
+  const { shortMs, shortForMs, longMs } = lowPeriods
+  const periodOf = ({ at }: SpaceSample): number => {
+    const ms = newest.at - at <= shortForMs ? shortMs : longMs
+    return Math.floor(at / ms) * ms
+  }
   const last = lows.at(-1)
-  if (last === undefined || Math.floor(last.at / lowPeriodMs) !== Math.floor(sample.at / lowPeriodMs))
-    return [...lows.filter(({ at }) => sample.at - at <= lowsMs), sample]
-  return sample.free <= last.free ? [...lows.slice(0, -1), sample] : lows
+  if (last !== undefined && periodOf(last) === periodOf(newest))
+    return newest.free <= last.free ? lows.with(-1, newest) : lows
+  const kept = [...lows.filter(({ at }) => newest.at - at <= lowsMs), newest]
+  return [...Map.groupBy(kept, periodOf).values()].map((same) => same.reduce((a, b) => (a.free < b.free ? a : b)))
 }
 
 /** The history as if the volume had always been `bytes` larger, so that the trend continues after a resize. */

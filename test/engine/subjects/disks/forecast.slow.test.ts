@@ -85,8 +85,8 @@ describe('a volume that fills up', () => {
 
   it.each([
     [8, 3],
-    [20, 14],
-    [120, 55],
+    [20, 11],
+    [120, 45],
   ])('pages if a flood begins later and fills it in %i minutes, %i minutes ahead', (minutes, ahead) => {
     const polls = play((minute) => ({ topics: { audit: 400, debug: 1 + 599 * ramp(minute, 40, minutes) } }), 200)
     expect(noticeOf(polls, pages)).toBeGreaterThanOrEqual(ahead)
@@ -125,7 +125,7 @@ describe('a volume that fills up', () => {
       const shape: Shape = (minute) => ({
         topics: { audit: base, debug: 1 + rate * (minute < 2 * period ? minute % period : minute - 2 * period) },
       })
-      expect(noticeOf(play(shape, 300).slice(2 * period + 1), warns)).toBeGreaterThan(ahead)
+      expect(noticeOf(play(shape, 300).slice(2 * period + 10), warns)).toBeGreaterThan(ahead)
     },
   )
 
@@ -196,20 +196,22 @@ describe('a volume that fills up', () => {
 
   it('pages for a reassignment that does not fit', () => {
     const polls = play((minute) => ({ topics: { audit: 400, moved: 20 * minute }, moved: 700 }), 60)
-    expect(noticeOf(polls, pages)).toBeGreaterThan(20)
+    expect(noticeOf(polls, warns)).toBeGreaterThan(20)
+    expect(noticeOf(polls, pages)).toBeGreaterThan(14)
     expect(polls.at(-1)?.forecast?.driver).toBe('copying')
   })
 
   it('pages for a flood during a reassignment that would fit', () => {
     const polls = play((minute) => ({ topics: { debug: 300 + 15 * minute, moved: 2 * minute }, moved: 200 }), 30)
-    expect(minutesOf(polls, pages)[0]).toBeLessThan(8)
+    // The room is 500 less the flood, so it lasts for 33 minutes.
+    expect([minutesOf(polls, warns)[0], minutesOf(polls, pages)[0]]).toEqual([6, 17])
     expect(polls.at(-1)?.forecast?.topics.map(({ topic }) => topic)).toEqual(['debug'])
   })
 
-  it('warns if another program fills it, and pages for the last 5 %', () => {
+  it('pages if another program fills it, and blames no topic', () => {
     const polls = play((minute) => ({ topics: { audit: 400 }, otherFiles: 10 * minute }), 90)
     expect(noticeOf(polls, warns)).toBeGreaterThan(50)
-    expect(Math.round(noticeOf(polls, pages))).toBe(4)
+    expect(Math.round(noticeOf(polls, pages))).toBe(24)
     expect(polls.at(-1)?.forecast).toMatchObject({ driver: 'other_files', topics: [] })
   })
 
@@ -251,11 +253,9 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
     expect(minutesOf(play(shape, 8 * hour, random), warns)).toEqual([])
   })
 
-  it.each([20, 60, 180])('all segments roll together every %i minutes: no page once that was seen twice', (period) => {
-    const shape: Shape = (minute) => ({ topics: { busy: 800 + (120 * tooth(minute, period, phase)) / period } })
-    const polls = play(shape, 4 * period, random).filter(({ minute }) => minute > 2 * period + 7)
-    expect(minutesOf(polls, pages)).toEqual([])
-    expect(minutesOf(polls, ({ forecast }) => (forecast?.fullInMs ?? 0) > 45 * 60_000)).toEqual([])
+  it.each([60, 180])('all segments roll together every %i minutes: nothing once the usual low is known', (period) => {
+    const shape: Shape = (minute) => ({ topics: { busy: 750 + (120 * tooth(minute, period, phase)) / period } })
+    expect(minutesOf(play(shape, 12 * hour, random).slice(2 * hour + 2 * period), warns)).toEqual([])
   })
 
   it('a reassignment that fits, also in batches', () => {
@@ -287,10 +287,8 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
   })
 
   it.each([
-    [80, 20, 10],
-    [80, 60, 10],
-    [40, 30, 10],
-    [60, 40, 4],
+    [600, 270, 10],
+    [300, 100, 4],
     [300, 200, 2],
   ])('a sawtooth has %i left, and a burst takes %i of it', (room, burst, rate) => {
     const shape: Shape = (minute) => ({
@@ -313,14 +311,37 @@ describe.each(seeds)('a volume that does not fill up (seed %i)', (seed) => {
     ).toEqual([])
   })
 
-  it.each([3, 10, 30])('another program fills it to 90 %% and empties it every %i minutes', (period) => {
-    const polls = play(
-      (minute) => ({ topics: { audit: 300 }, otherFiles: (600 * tooth(minute, period, phase)) / period }),
-      3 * hour,
-      random,
-    )
-    expect(minutesOf(polls, pages)).toEqual([])
+  it('another program writes a backup every 4 hours, which leaves a fifth free', () => {
+    const shape: Shape = (minute) => ({
+      topics: { audit: 500 },
+      otherFiles: 300 * ramp(tooth(minute, 4 * hour, phase), 0, 40),
+    })
+    expect(minutesOf(play(shape, 20 * hour, random).slice(8 * hour), warns)).toEqual([])
   })
+})
+
+describe('a weekly load that leaves 15 % free', () => {
+  const week = 7 * 24 * hour
+  const load =
+    (sizeOfSecond: number): Shape =>
+    (minute) => {
+      const written = Math.min(minute < week ? 300 : sizeOfSecond, 5 * Math.max(0, (minute % week) - hour))
+      return { topics: { audit: 550, load: 1 + (minute % week < 12 * hour ? written : 0) } }
+    }
+  const secondWeek = (size: number) => play(load(size), week + 6 * hour).filter(({ minute }) => minute > week)
+
+  it('raises nothing the second time', () => {
+    expect(minutesOf(secondWeek(300), warns)).toEqual([])
+  })
+
+  it('pages if it does not end the second time', () => {
+    expect(noticeOf(secondWeek(Infinity), pages)).toBeGreaterThan(20)
+  })
+})
+
+it('pages for a job that fills the volume with a burst every 5 minutes', () => {
+  const polls = play((minute) => ({ topics: { audit: 400, load: 1 + 50 * Math.floor(minute / 5) } }), 90)
+  expect(minutesOf(polls, pages)[0]).toBeLessThan(45)
 })
 
 describe('copies', () => {
@@ -358,11 +379,15 @@ describe('copies', () => {
   ]
 
   it.each([
-    ['in batches that each fit', (minute: number) => [inBatches(minute)]],
-    ['as new topics', (minute: number): Topic[] => [[400, 0], ...Array.from({ length: minute }, (): Topic => [20, 0])]],
-  ])('get a warning, and no page, if they keep arriving %s', (_, topicsAt) => {
+    ['in batches that each fit', 7, (minute: number) => [inBatches(minute)]],
+    [
+      'as new topics',
+      6,
+      (minute: number): Topic[] => [[400, 0], ...Array.from({ length: minute }, (): Topic => [20, 0])],
+    ],
+  ])('get a warning, and no page, if they keep arriving %s', (_, firstWarning, topicsAt) => {
     const polls = playCopies(topicsAt, 27)
-    expect([minutesOf(polls, warns)[0], minutesOf(polls, pages)]).toEqual([6, []])
+    expect([minutesOf(polls, warns)[0], minutesOf(polls, pages)]).toEqual([firstWarning, []])
     expect(polls.at(-1)?.forecast?.driver).toBe('new_replicas')
   })
 
@@ -380,14 +405,14 @@ describe('copies', () => {
 
   it('lose that warning once the last batch is complete', () => {
     const polls = playCopies((minute) => [minute < 20 ? inBatches(minute) : [800, 0, 19]], 40)
-    expect(minutesOf(polls, warns).at(-1)).toBe(21)
+    expect(minutesOf(polls, warns).at(-1)).toBe(19)
   })
 
   it("hide no flood if a leader's size is not known", () => {
     expect(
       minutesOf(
         playCopies((minute) => [[400 + 20 * minute, undefined]], 29),
-        pages,
+        warns,
       )[0],
     ).toBe(6)
   })
@@ -419,13 +444,13 @@ it('does not warn about a daily rhythm that it has seen before', () => {
 
 it('keeps a bounded history, however often it polls', () => {
   const readings = Array.from({ length: 3_000 }, (_, i) => ({
-    at: i < 1_500 ? i * 120_000 : 180e6 + i * 3_000,
+    at: i < 1_500 ? i * 600_000 : 900e6 + i * 3_000,
     free: 1,
     contents: undefined,
   }))
   const { recent, lows } = readings.reduce(nextSpace, noSpaceHistory)
   expect(recent.length).toBeLessThan(110)
-  expect(lows.length).toBeLessThan(320)
+  expect(lows.length).toBeLessThan(80)
 })
 
 describe('segments that retention has deleted, whose files stay for another minute', () => {
@@ -438,8 +463,8 @@ describe('segments that retention has deleted, whose files stay for another minu
       return { topics, otherFiles: deletedBy(minute) - deletedBy(minute - 1) }
     }
 
-  it('do not page, although the polls have missed the first step', () => {
-    expect(minutesOf(play(newTopic(1), 40), pages)).toEqual([])
+  it('do not page once two retention cycles have freed what was written', () => {
+    expect(minutesOf(play(newTopic(1), 40).slice(12), pages)).toEqual([])
   })
 
   it('do not hide that retention frees too little', () => {

@@ -41,8 +41,8 @@ function pagingMinutes(first: (minute: number) => Directory): readonly number[] 
 }
 
 it('keeps paging for a flood if a partition is created in the directory while the other disks grow', () => {
-  const minutes = pagingMinutes((minute) => ({ large: 300 + 20 * minute, replicas: minute < 10 ? 100 : 101 }))
-  expect(minutes).toEqual(Array.from({ length: 19 }, (_, i) => 6 + i))
+  const minutes = pagingMinutes((minute) => ({ large: 300 + 20 * minute, replicas: minute < 20 ? 100 : 101 }))
+  expect(minutes).toEqual(Array.from({ length: 9 }, (_, i) => 16 + i))
 })
 
 it("does not page for copies of the directory's own unlisted topics", () => {

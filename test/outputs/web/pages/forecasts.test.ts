@@ -51,7 +51,7 @@ it('says what it has checked, and what it has not watched for long enough', () =
     .toMatchInlineSnapshot(`
       [
         "The disks of broker 2: there is no current report.",
-        "Whether a disk fills within an hour: a trend needs the last 6 to 12 minutes.",
+        "Whether a disk fills within an hour: a trend needs the last 6 minutes.",
         "Whether a disk fills within a day: the exporter has watched for only 60 s.",
       ]
     `)
