@@ -65,7 +65,7 @@ import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
 import { lastRunningCopy } from '../../engine/questions/what-if/running-copies.ts'
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'
-import { brokersWithoutTrend } from '../../engine/questions/brokers/free-space.ts'
+import { brokersThatMayFill, brokersWithoutTrend } from '../../engine/questions/brokers/free-space.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 
@@ -184,10 +184,16 @@ function withFailing(judged: readonly Premise[], brokers: readonly number[]): re
   return [...judged.filter(({ name }) => name !== 'faults'), { name: 'faults', objections: [objection, ...others] }]
 }
 
-/** Says so if a remaining broker's disk could be about to fill unnoticed, as in the first minutes after our start. */
+/**
+ * Adds the remaining brokers' disks that have no trend yet, as in the first minutes after our start. If their writes
+ * could fill one within an hour, the answer is not known. Otherwise the answer says that the trend was not checked.
+ */
 function withDiskTrends({ situation, stop, running }: Case, faults?: PremiseResult): PremiseResult | undefined {
-  const isUnknown = running.size > 0 && brokersWithoutTrend(situation).some((id) => !stop.brokers.has(id))
-  return isUnknown && faults?.objections.length === 0 ? assumes('disk_trend_unknown') : faults
+  if (running.size === 0 || faults?.objections.length !== 0) return faults
+  const remaining = (ids: readonly number[]): readonly number[] => ids.filter((id) => !stop.brokers.has(id))
+  const brokers = remaining(brokersThatMayFill(situation))
+  if (brokers.length > 0) return { objections: [{ cause: 'disk_may_fill', brokers }] }
+  return remaining(brokersWithoutTrend(situation)).length > 0 ? assumes('disk_trend_unknown') : faults
 }
 
 /** For each broker, whether it may be stopped on its own. Omits brokers that are not up or whose answer is unknown. */

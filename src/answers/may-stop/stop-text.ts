@@ -139,7 +139,7 @@ export const assumptionTexts: Readonly<Record<Assumption, ObjectionSentence>> = 
     todo: describeCluster,
   },
   disk_trend_unknown: {
-    text: "whether a remaining broker's disk fills within an hour, because a trend needs the last 2 to 12 minutes",
+    text: "whether a remaining broker's disk fills within an hour, because a trend needs the last 2 to 6 minutes",
   },
 }
 
@@ -354,6 +354,10 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
   disk_filling: ({ brokers: names, ofBrokers }) => ({
     text: `this stop relies on ${names}, whose ${ofBrokers('disk', 'disks')} will be full within an hour`,
     todo: 'Follow the next steps on the status page first.',
+  }),
+  disk_may_fill: ({ brokers: names, ofBrokers }) => ({
+    text: `the exporter cannot yet rule out that the ${ofBrokers('disk', 'disks')} of ${names} will be full within an hour`,
+    todo: 'That takes up to 6 minutes after its start.',
   }),
   slow_broker: (phrases) => ({
     text: `${phrases.brokers} ${phrases.ofBrokers('responds', 'respond')} slowly, and would get more load`,

@@ -131,7 +131,8 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
       for (const { path, usableBytes: free = 0 } of directories) {
         if (free === 0) continue
         const freeBefore = before?.found.get(id)?.find((directory) => directory.path === path)?.usableBytes ?? free
-        const speed = Math.max(0, freeBefore - free) / (startedAt - (before?.startedAt ?? 0))
+        // The second poll follows the first soon, because no stop is allowed until the speed of the writes is known.
+        const speed = before === undefined ? Infinity : Math.max(0, freeBefore - free) / (startedAt - before.startedAt)
         calmMs = Math.min(calmMs, free / speed / pollsUntilFull)
         alertMs = Math.min(alertMs, free / Math.max(speed, maxFillBytesPerMs) / pollsUntilFull)
       }

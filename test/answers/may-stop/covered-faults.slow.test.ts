@@ -29,7 +29,7 @@ import {
   up,
   type PartitionSpec,
 } from '../../../testbed/scenes/facts.ts'
-import { FillingDisks, flood } from '../../../testbed/scenes/filling-disks.ts'
+import { FillingDisks, flood, steady } from '../../../testbed/scenes/filling-disks.ts'
 import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { answerTo, cluster, everywhere, on } from '../../../testbed/scenes/stops.ts'
@@ -473,9 +473,9 @@ const cases: readonly Case[] = [
     kinds: ['disk_almost_full'],
     stop: 'broker=1',
     play: function* () {
-      const scene = new FillingDisks().play(1, flood(20))
+      const scene = new FillingDisks().play(3, steady)
       yield scene
-      yield scene.play(8, flood(20))
+      yield scene.play(12, (broker, minute) => flood(20)(broker, minute - 3))
     },
   },
   ...ofMigration,

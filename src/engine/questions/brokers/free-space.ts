@@ -2,7 +2,7 @@
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
-import { coversADay, coversAnHour } from '../../subjects/disks/forecast.ts'
+import { coversADay, coversAnHour, mayFillUnseen } from '../../subjects/disks/forecast.ts'
 import { noSpaceHistory, type SpaceHistory } from '../../subjects/disks/space-history.ts'
 
 export interface FreeSpace {
@@ -52,10 +52,29 @@ export function isDayCovered(situation: Situation, broker: number, path: string)
   return coversADay(space, totalBytes)
 }
 
+/** How long a first sample waits for the second, which the source takes within seconds. */
+const secondSampleMs = 15_000
+
+/** The running brokers with a volume that has no forecast, and whose history passes the test. */
+function brokersWith({ history, judgement }: Situation, test: (space: SpaceHistory) => boolean): readonly number[] {
+  return [...history.disks.brokers].flatMap(([id, { directories }]) =>
+    judgement.brokers.get(id)?.state === 'up' &&
+    directories.some(({ space, forecast }) => forecast === undefined && test(space))
+      ? [id]
+      : [],
+  )
+}
+
 /** The running brokers with a volume whose history is too short to rule out that it fills within an hour. */
 export const brokersWithoutTrend = memoize((situation: Situation): readonly number[] =>
-  [...situation.history.disks.brokers].flatMap(([id, { directories }]) => {
-    const isYoung = directories.some(({ space }) => space.recent.length > 0 && !coversAnHour(space))
-    return isYoung && situation.judgement.brokers.get(id)?.state === 'up' ? [id] : []
+  brokersWith(situation, (space) => space.recent.length > 0 && !coversAnHour(space)),
+)
+
+/** Those of them whose writes could fill the volume within an hour, or are about to be measured for the first time. */
+export const brokersThatMayFill = memoize((situation: Situation): readonly number[] =>
+  brokersWith(situation, (space) => {
+    const [first, second] = space.recent
+    const awaitsSecond = first !== undefined && second === undefined && situation.at.mono - first.at < secondSampleMs
+    return awaitsSecond || mayFillUnseen(space)
   }),
 )

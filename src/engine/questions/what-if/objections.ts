@@ -163,6 +163,7 @@ const rules = {
   unstable_server: { reason: 'open-fault', answer: 'no' },
   recurring_stalls: { reason: 'open-fault', answer: 'no' },
   disk_filling: { reason: 'disk-filling', answer: 'no' },
+  disk_may_fill: { reason: 'disk-filling', answer: 'unknown' },
   just_recovered: { reason: 'open-fault', answer: 'no' },
   just_interrupted: { reason: 'open-fault', answer: 'no' },
   slow_broker: { reason: 'open-fault', answer: 'no' },
