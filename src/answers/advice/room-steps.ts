@@ -97,7 +97,7 @@ export const writerWords: Words = (step, situation) => {
   const names = step.targets.map(({ name }) => name)
   const topics = `${byNumber(step, 'topic', 'topics')} ${list(names.map((name) => truncate(name, 80)))}`
   return {
-    instruction: `Stop or limit the producers of ${topics}.`,
+    instruction: `Check whether a known job writes to ${topics}. Unless it will end while every disk still has room, stop or limit the producers.`,
     details: rejectionText(names, situation),
     cautions: [],
   }

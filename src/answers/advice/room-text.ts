@@ -5,6 +5,7 @@ import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import type { DiskForecast } from '../../engine/subjects/disks/forecast.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { idsOf, type Step } from './recovery.ts'
+import { writerSteps } from './room-steps.ts'
 import { directoryText } from './step-words.ts'
 
 /** The most disks that one text covers, the most urgent first. In the numbered list, each step has its own text. */
@@ -109,16 +110,19 @@ export function roomSentences(steps: readonly Step[], situation: Situation): rea
   const disks = steps.filter(({ action }) => action === 'make_room').slice(0, maxDisks)
   const usages = disks.flatMap((step) => diskUsage(situation, idsOf(step)[0] ?? -1, step.detail ?? '') ?? [])
   if ((isManaged ? disks : usages).length === 0) return []
-  const drivers = situation.judgement.disks
-    .filter(({ broker, path }) => disks.some((step) => idsOf(step).includes(broker) && step.detail === path))
-    .map(({ forecast }) => forecast?.driver)
+  const problems = situation.judgement.disks.filter(({ broker, path }) =>
+    disks.some((step) => idsOf(step).includes(broker) && step.detail === path),
+  )
+  const drivers = problems.map(({ forecast }) => forecast?.driver)
+  const isCopied = drivers.includes('copying') || drivers.includes('new_replicas')
+  // A step for the writer comes first, and asks the same question.
+  const mayEnd = !isCopied && problems.some(({ fullAt }) => fullAt !== undefined) && writerSteps(situation).length === 0
   const hasOtherFiles = drivers.includes('other_files') || usages.some(({ otherBytes }) => otherBytes !== undefined)
   const move = reassignments === 'no' || hasOtherFiles ? '' : ', or move partitions to another disk'
   const topics = usages.flatMap((usage) => usage.topics)
   return [
-    ...(drivers.includes('copying') || drivers.includes('new_replicas')
-      ? ['If a reassignment adds the replicas, cancel it.']
-      : []),
+    ...(isCopied ? ['If a reassignment adds the replicas, cancel it.'] : []),
+    ...(mayEnd ? ['First check whether a known job causes the growth, and will end in time.'] : []),
     isManaged ? "Increase the brokers' storage in the provider's console." : `You can enlarge the volume${move}.`,
     ...(hasOtherFiles && !isManaged
       ? ['Look for other files on the volume, but delete nothing inside a log directory.']

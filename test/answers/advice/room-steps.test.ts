@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { planRestarts } from '../../../src/answers/may-stop/restart-plan.ts'
 import { riskReportOf } from '../../../src/answers/risks/report.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
+import { brokersThatMayFill } from '../../../src/engine/questions/brokers/free-space.ts'
 import { faultsOf } from '../../../src/engine/tracking/faults/faults.ts'
 import { FillingDisks, flood, gib, steady, type Volumes } from '../../../testbed/scenes/filling-disks.ts'
 import { answerTo, ask, outcome, take } from '../../../testbed/scenes/stops.ts'
@@ -37,7 +38,7 @@ describe('disks that will be full within the hour', () => {
         .map(({ text, why }) => `${text} ${why}`),
     ).toMatchInlineSnapshot(`
       [
-        "Stop or limit the producers of topic debug-logs. New room lasts only if the growth stops. If you cannot in time, note the topic's max.message.bytes (--describe), then make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the noted value. If there was none, run \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`.",
+        "Check whether a known job writes to topic debug-logs. Unless it will end while every disk still has room, stop or limit the producers. New room lasts only if the growth stops. If you cannot in time, note the topic's max.message.bytes (--describe), then make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the noted value. If there was none, run \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`.",
         "Make room on broker 1, whose disk is filling up (/data). A full disk takes its log directory offline. You can enlarge the volume, or move partitions to another disk. To shrink debug-logs, lower retention.ms or retention.bytes: that deletes the oldest records, even unread ones.",
       ]
     `)
@@ -87,13 +88,45 @@ describe('may-stop', () => {
     expect(outcome(scene.receives('disks', { brokers: new Map([[1, []]]) }), 'broker=1')).toBe('no disk-filling')
   })
 
-  it('says that it has not checked the trend, until the history can rule out a full disk', () => {
-    const statusAfter = (minutes: number, volumes: Volumes) =>
-      answerTo(new FillingDisks().play(minutes, volumes), 'broker=1')?.premises?.find(
-        ({ premise }) => premise === 'faults',
-      )?.status
-    expect([statusAfter(1, steady), statusAfter(3, steady)]).toEqual(['assumed', 'holds'])
-    expect([statusAfter(5, only([2], flood(30))), statusAfter(5, only([1], flood(30)))]).toEqual(['assumed', 'holds'])
+  it('waits for a second sample after our start, but not for long', () => {
+    const scene = new FillingDisks().play(1, steady)
+    expect(outcome(scene, 'broker=1')).toBe('unknown disk-filling')
+    expect(brokersThatMayFill(scene.pass(15_000).tick().state)).toEqual([])
+  })
+
+  it('says that it has not checked the trend of quiet disks, until it has watched them for 2 minutes', () => {
+    const answers = [2, 3].map((minutes) => answerTo(new FillingDisks().play(minutes, steady), 'broker=1'))
+    expect(
+      answers.map((each) => [each?.answer, each?.premises?.find(({ premise }) => premise === 'faults')?.status]),
+    ).toEqual([
+      ['yes', 'assumed'],
+      ['yes', 'holds'],
+    ])
+  })
+
+  it('does not know the answer while there is no trend, and the writes could fill a remaining disk', () => {
+    const scene = new FillingDisks().play(2, only([2], flood(30)))
+    expect(ask(scene, 'broker=1')).toMatchInlineSnapshot(
+      `"unknown: Not known: the exporter cannot yet rule out that the disk of broker 2 will be full within an hour. That takes up to 6 minutes after its start. To proceed anyway: --accept=disk-filling."`,
+    )
+    expect([outcome(scene, 'broker=2'), outcome(scene, 'broker=1&accept=disk-filling')]).toEqual(['yes', 'yes'])
+  })
+
+  it.each([0, 1, 2, 3, 4])('gives no yes after our start if retention frees too little (phase %i)', (phase) => {
+    const sinking: Volumes = (_, minute) => ({
+      topics: { audit: (75 + minute - 2 * Math.floor((minute + phase) / 5)) * gib },
+    })
+    const scene = new FillingDisks().play(2, only([2, 3], sinking))
+    const answers = Array.from({ length: 30 }, () => outcome(scene.play(1, only([2, 3], sinking)), 'broker=1'))
+    expect(answers).not.toContain('yes')
+  })
+
+  it('says yes for a busy disk once retention has shown it to be steady', () => {
+    const busy: Volumes = (_, minute) => ({ topics: { audit: (60 + (minute % 5)) * gib } })
+    expect([6, 7].map((minutes) => outcome(new FillingDisks().play(minutes, busy), 'broker=1'))).toEqual([
+      'unknown disk-filling',
+      'yes',
+    ])
   })
 
   it('refuses a turn for it too', () => {
@@ -135,12 +168,13 @@ describe('may-stop', () => {
   })
 
   it('allows stops while the disks have hours left, and does not tell the operator to stop a writer', () => {
-    const scene = new FillingDisks().play(80, flood(240))
+    const scene = new FillingDisks().play(110, flood(240))
     expect([status(scene).level, outcome(scene, 'broker=1'), steps(scene)[0]]).toEqual([
       'warning',
       'yes',
       'make_room 1',
     ])
+    expect(status(scene).nextSteps[0]?.why).toMatch(/First check whether a known job .* deletes the oldest records/)
   })
 
   it('does not say yes because the stopping broker is nearly full like the others', () => {
@@ -156,7 +190,7 @@ describe('after two brokers have died of full disks', () => {
     const scene = new FillingDisks().play(21, volumes).play(1, volumes, [2, 3])
     expect(steps(scene)).toEqual(['limit_writes debug-logs', 'make_room 1', 'make_room 2', 'make_room 3', 'start 2,3'])
     expect(status(scene).advice).toMatchInlineSnapshot(
-      `"Stop or limit the producers of topic debug-logs. If you cannot in time, note the topic's max.message.bytes (--describe), then make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the noted value. If there was none, run \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`. Make room on broker 1, whose disk is nearly full (/data), then make room on broker 2, whose disk is full (/data), then make room on broker 3, whose disk is full (/data), then start brokers 2 and 3. You can enlarge the volume, or move partitions to another disk. To shrink debug-logs, lower retention.ms or retention.bytes: that deletes the oldest records, even unread ones."`,
+      `"Check whether a known job writes to topic debug-logs. Unless it will end while every disk still has room, stop or limit the producers. If you cannot in time, note the topic's max.message.bytes (--describe), then make Kafka reject their records with \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --add-config max.message.bytes=100\`. The producers then get RecordTooLargeException, and most drop the records. Afterwards, restore the noted value. If there was none, run \`kafka-configs.sh --bootstrap-server kafka1:9092 --alter --entity-type topics --entity-name debug-logs --delete-config max.message.bytes\`. Make room on broker 1, whose disk is nearly full (/data), then make room on broker 2, whose disk is full (/data), then make room on broker 3, whose disk is full (/data), then start brokers 2 and 3. You can enlarge the volume, or move partitions to another disk. To shrink debug-logs, lower retention.ms or retention.bytes: that deletes the oldest records, even unread ones."`,
     )
   })
 
