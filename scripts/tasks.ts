@@ -42,6 +42,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     repair: onBuild('testbed/trials/repair/main.ts', 'an operator follows each step at once'),
     'own-connections': onBuild('testbed/trials/own-connections/main.ts', "only the exporter's connections fail"),
     disks: onBuild('testbed/trials/disks/main.ts', 'disks that fill up, or only seem to'),
+    'disk-months': onSource('testbed/trials/disk-months/main.ts', 'false alarms of the disk forecast, on a model'),
     healthy: onBuild('testbed/trials/healthy/main.ts', 'an hour of routine work on a healthy cluster must not page'),
     recurring: onBuild('testbed/trials/recurring/main.ts', 'faults that come and go'),
     'early-warnings': onBuild(

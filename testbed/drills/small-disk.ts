@@ -35,6 +35,11 @@ export class SmallDisk {
     return bavail * bsize
   }
 
+  totalBytes(cluster: Cluster): number {
+    const { blocks, bsize } = statfsSync(this.#directoryOf(cluster))
+    return blocks * bsize
+  }
+
   /** Resizes the disk so that this much is free. The broker may run meanwhile. */
   async leave(cluster: Cluster, freeBytes: number): Promise<void> {
     const data = this.#directoryOf(cluster)

@@ -7,11 +7,10 @@ import { join } from 'node:path'
 import type { RiskList } from '../../../src/outputs/web/api/risks.ts'
 import type { Exporter } from '../../exporter/exporter.ts'
 import { firingAlertsIn } from '../../exporter/firing-alerts.ts'
-import { commandsOf, MB, pause, statusOf, type Site } from './site.ts'
+import { commandsOf, MB, MIN_NOTICE_SECONDS, PAGE, pause, statusOf, type Site } from './site.ts'
 
-const PAGE = 'KafkaDiskAlmostFull'
 const FLOOD_RATE = 150_000
-const SECONDS = 660
+const SECONDS = 720
 const BURST_AT = 420
 /** Longer than the shortest trend that can page. */
 const OTHER_PROGRAM_FILLS_FOR = 480
@@ -19,12 +18,12 @@ const SAMPLE_EVERY = 5
 
 /** Broker id -> what happens on its disk, and how much is free at the start. */
 const disks = {
-  1: { about: 'a flood', free: 115 * MB },
-  2: { about: 'retention frees space in steps', free: 70 * MB },
+  1: { about: 'a flood', free: 180 * MB },
+  2: { about: 'retention frees space in steps', free: 140 * MB },
   3: { about: 'a reassignment that fits', free: 100 * MB },
   4: { about: 'nearly full and steady', free: 2 * MB },
-  5: { about: 'a burst that ends', free: 90 * MB },
-  6: { about: 'another program fills and empties the volume', free: 90 * MB },
+  5: { about: 'a burst that ends with a third of the disk free', free: 90 * MB },
+  6: { about: 'another program writes for 8 minutes, and removes its file', free: 230 * MB },
 }
 
 async function prepare(site: Site): Promise<void> {
@@ -66,7 +65,8 @@ async function watch(site: Site, exporter: Exporter): Promise<void> {
   let followed: { free: number; undo: string | undefined } | undefined
   for (let second = 0; second < SECONDS; second = (performance.now() - startedAt) / 1_000) {
     await pause(SAMPLE_EVERY)
-    if (second >= BURST_AT && !hasBurst) hasBurst = await site.write('burst', 45 * MB)
+    const burst = Math.round(site.freeBytes(5) - site.disk(5).totalBytes(site.cluster) / 3)
+    if (second >= BURST_AT && !hasBurst) hasBurst = await site.write('burst', burst)
     if (second >= OTHER_PROGRAM_FILLS_FOR && !isEmptied) rmSync(ballast)
     isEmptied = second >= OTHER_PROGRAM_FILLS_FOR
     appendFileSync(ballast, Buffer.alloc(140_000 * SAMPLE_EVERY))
@@ -81,7 +81,8 @@ async function watch(site: Site, exporter: Exporter): Promise<void> {
     }
     const pages = firingAlertsIn(await exporter.text('/metrics')).filter(({ name }) => name === PAGE)
     if (followed === undefined && pages.some(({ labels }) => labels['broker'] === '1')) {
-      site.print(`${PAGE} fires, ${Math.round(site.freeBytes(1) / FLOOD_RATE)} s before the disk is full`)
+      const notice = Math.round(site.freeBytes(1) / FLOOD_RATE)
+      site.check(`${PAGE} fires 10 minutes before the disk is full`, notice >= MIN_NOTICE_SECONDS, `${notice} s`)
       const steps = (await statusOf(exporter)).nextSteps.filter(({ targets }) =>
         ['flood', '1'].includes(targets.join()),
       )

@@ -11,6 +11,9 @@ import type { Cluster } from '../../types.ts'
 
 export const MB = 1_000_000
 export const DEADLINE_MS = 300_000
+export const PAGE = 'KafkaDiskAlmostFull'
+/** How long before the crash a disk that fills in 20 minutes must page. */
+export const MIN_NOTICE_SECONDS = 600
 const BROKERS = [1, 2, 3, 4, 5, 6]
 const WRITE_EVERY_MS = 2_000
 
