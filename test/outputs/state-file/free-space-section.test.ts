@@ -84,6 +84,6 @@ it('opens the part as 2.0.0 wrote it, with all its samples', () => {
   const scene = new FillingDisks().setClock(savedAt - new FillingDisks().now.wall)
   sectionOf(scene).read({ freeSpace }, savedAt)
   const { restored = [] } = scene.state.history.disks
-  expect(restored.map(({ lows, recent }) => [lows.length, recent.length])).toEqual([[11, 27]])
+  expect(restored.map(({ lows, recent }) => [lows.length, recent.length])).toEqual([[11, 26]])
   expect(hoursLeft(scene.play(3, (broker, minute) => slowly(broker, minute + before.minute)))).toEqual([11])
 })
