@@ -64,10 +64,6 @@ function ratesOf(points: readonly Point[]): Readonly<Record<'last10' | 'last5' |
 /** The growth that all three windows show. A single burst is missing from one of them. */
 const lastingRate = (points: readonly Point[]): number => Math.min(...Object.values(ratesOf(points)))
 
-/** The same for the last 6 hours, the last hour, and the hours before that one. */
-const slowRate = (lows: readonly Point[]): number =>
-  Math.min(netRate(lows, minDayHistoryMs), netRate(lows, hour), netRate(lows, minDayHistoryMs, 70 * minute))
-
 export function forecastOf(
   history: SpaceHistory,
   totalBytes: number | undefined,
@@ -106,10 +102,13 @@ export function forecastOf(
   if (hasTrend && isBelowUsual && addedRate > 2 * rate && room < addedRate * slack * 30 * minute)
     return forecast(addedRate, false, { driver: 'new_replicas', topics: [] })
 
-  // A trend is trusted for four times as long as it was watched.
+  // Slow growth must show in the last hour and in the hours before, and writes must go on. It is trusted for four times
+  // as long as it was watched.
   const aheadMs = Math.min(day, 4 * durationOf(lows))
-  const isFilling = isBelowUsual && room < (volume.total / 2) * slack && room < slowRate(lows) * slack * aheadMs
-  return isFilling ? forecast(netRate(lows, hour)) : undefined
+  const lastHour = Math.min(netRate(lows, hour), grossRate(recent, Infinity))
+  const slowRate = Math.min(lastHour, netRate(lows, minDayHistoryMs), netRate(lows, minDayHistoryMs, 70 * minute))
+  const isFilling = isBelowUsual && room < (volume.total / 2) * slack && room < slowRate * slack * aheadMs
+  return isFilling ? forecast(lastHour) : undefined
 }
 
 /** Copies that fit have a known end. So they are no growth, and only take away from the room. */

@@ -194,6 +194,11 @@ describe('a volume that fills up', () => {
     expect(minutesOf(polls, warns).at(-1)).toBeLessThan(13)
   })
 
+  it('stops warning within 15 minutes after a flood of hours has stopped', () => {
+    const polls = play((minute) => ({ topics: { audit: 400, debug: 1 + 3 * Math.min(minute, 3 * hour) } }), 5 * hour)
+    expect(minutesOf(polls, warns).at(-1)).toBeLessThan(3 * hour + 16)
+  })
+
   it('pages for a reassignment that does not fit', () => {
     const polls = play((minute) => ({ topics: { audit: 400, moved: 20 * minute }, moved: 700 }), 60)
     expect(noticeOf(polls, warns)).toBeGreaterThan(20)
