@@ -25,6 +25,8 @@ export interface SourceStatus {
   readonly refusal?: string | undefined
   /** Set while the source is paused, because the cluster is larger than this exporter accepts. */
   readonly overLimit?: OverLimit | undefined
+  /** The last limit of the exporter's own host that a poll ran into, and when that poll ended (`mono` ms). */
+  readonly localLimit?: { readonly detail: string; readonly at: number } | undefined
   /** API -> the number of requests since the exporter started. */
   readonly sent: ReadonlyMap<string, number>
   readonly errors: readonly { readonly target: string; readonly reason: string; readonly count: number }[]

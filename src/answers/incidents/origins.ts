@@ -398,6 +398,7 @@ const asCause = {
   group_never_committed: noCause,
   blind: noCause,
   canary_not_working: noCause,
+  local_limit: noCause,
   logs_unread: noCause,
   canary_waiting: noCause,
   canary_uncovered: noCause,

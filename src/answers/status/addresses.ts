@@ -17,6 +17,7 @@ import type { AccessCause, NoAccess, ReportedBrokers } from '../../engine/tracki
 import type { WrongQuorumAddress } from '../../engine/tracking/faults/setup.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { Wording } from './finding.ts'
+import { localLimitAdvice } from './local-limit.ts'
 import { failureText } from './servers.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 
@@ -47,6 +48,7 @@ const remedies = (
   tls: `Check the certificates: ${option('tls.ca-file')}, ${option('tls.cert-file')} and ${option('tls.key-file')}.`,
   sasl_not_offered: `This listener does not use SASL authentication: unset ${option('sasl.enabled')}, or use the port of a SASL listener.`,
   wrong_mechanism: `Set ${option('sasl.mechanism')} to one that the broker offers.`,
+  local_limit: localLimitAdvice,
   throttled:
     'The credentials are not the cause. If this lasts, raise reconnect.backoff.ms of clients that reconnect often, or use larger brokers.',
   login_unanswered:

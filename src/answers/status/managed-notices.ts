@@ -54,6 +54,7 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   topic_silent: own,
   topic_limit_unmatched: own,
   canary_not_working: own,
+  local_limit: own,
   logs_unread: own,
   canary_uncovered: own,
   never_writable: own,

@@ -19,6 +19,7 @@ import type { TypedFinding, Wording } from './finding.ts'
 import { managedAdvice } from './managed-notices.ts'
 import { oversizedText } from './oversized-text.ts'
 import { partitionsIn, quorumHas } from './problem-text.ts'
+import { localLimitText } from './local-limit.ts'
 import { tooLargeText } from './size-limit.ts'
 import * as unknowns from './unknowns.ts'
 import { canaryUnansweredText, unansweredText } from './unanswered.ts'
@@ -138,6 +139,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   canary_records_lost: each(canaryLossText),
   canary_not_working: (faults, state) =>
     detailsOf(faults).map((setup) => canarySetupText(setup, toolsDuringFault(state), state.judgement.service)),
+  local_limit: each(localLimitText),
   logs_unread: (faults) => unreadLogsTexts(detailsOf(faults)),
   canary_waiting: each(canaryWaitingText),
   canary_uncovered: (faults, state) => uncoveredTexts(detailsOf(faults), toolsDuringFault(state)),

@@ -5,7 +5,7 @@
 import { podOfServer } from '../../engine/questions/servers/pod-causes.ts'
 import { podClause } from '../advice/pod-text.ts'
 import { addressText } from '../../model/helpers/address.ts'
-import type { Failure, FailureReason } from '../../model/helpers/result.ts'
+import { isLocalLimit, type Failure, type FailureReason } from '../../model/helpers/result.ts'
 import { isThrottled } from '../../model/facts/throttling.ts'
 import { asProbed, downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import type { State } from '../../engine/store.ts'
@@ -101,7 +101,7 @@ const reasonsWithDetail: readonly FailureReason[] = ['no_route', 'tls', 'auth', 
 
 export function failureText(failure: Failure): string {
   const { reason, detail } = failure
-  if (isThrottled(failure) || failure.sign === 'own_certificate') return detail
+  if (isThrottled(failure) || isLocalLimit(failure) || failure.sign === 'own_certificate') return detail
   if (isClosedInHandshake(failure)) return `${reasons.closed} during the TLS handshake`
   // Word EHOSTUNREACH like a timeout, because the probes of a host that is down alternate between the two.
   if (reason === 'no_route' && detail.includes('EHOSTUNREACH')) return reasons.timeout

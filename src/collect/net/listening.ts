@@ -1,5 +1,6 @@
 /** Tests whether a server is running. No byte is sent, so the server has nothing to reject or to log. */
 import type { Address } from '../../model/helpers/address.ts'
+import { isLocalLimit } from '../../model/helpers/result.ts'
 import { deadline } from './deadline.ts'
 import { openSocket } from './socket.ts'
 
@@ -14,11 +15,16 @@ const usualHoldMs = 250
  * accepts connections for a paused process, but never closes them. `deadlineMs` applies to each step.
  *
  * `closedAfterMs` is how long the server took to close an earlier connection. The connection is held for twice as long,
- * because a proxy may try to reach its dead server for a while before it closes.
+ * because a proxy may try to reach its dead server for a while before it closes. Resolves with undefined if the exporter
+ * could not open a socket.
  */
-export async function isListening(address: Address, deadlineMs: number, closedAfterMs = 0): Promise<boolean> {
+export async function isListening(
+  address: Address,
+  deadlineMs: number,
+  closedAfterMs = 0,
+): Promise<boolean | undefined> {
   const opened = await openSocket(address, undefined, deadlineMs)
-  if (!opened.ok) return false
+  if (!opened.ok) return isLocalLimit(opened.failure) ? undefined : false
   const socket = opened.value.unref().resume()
   const closed = new Promise<true>((resolve) => socket.once('close', () => resolve(true)))
   try {

@@ -8,6 +8,7 @@ import { failedWith, success, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from './deadline.ts'
 import { HostsFile } from './hosts-file.ts'
 import { askNameServers } from './name-servers.ts'
+import { localFailure } from './network-failure.ts'
 
 /** If a name has been resolved before, a lookup falls back to the cached addresses after this long. */
 const fallbackAfterMs = 500
@@ -121,11 +122,12 @@ function lookUp(host: string): Promise<Result<readonly string[]>> {
       if (addresses.length > 0) resolve(success(cacheAddresses(host, addresses)))
       else
         resolve(
-          failedWith(
-            'unresolved',
-            'no_route',
-            `the name ${host} is not resolved: ${error?.message ?? 'it has no address'}`,
-          ),
+          localFailure(error) ??
+            failedWith(
+              'unresolved',
+              'no_route',
+              `the name ${host} is not resolved: ${error?.message ?? 'it has no address'}`,
+            ),
         )
     })
   })

@@ -30,8 +30,24 @@ const byCode: Readonly<Record<string, FailureReason>> = {
   EPROTO: 'tls',
 }
 
-/** The error codes which mean that the exporter has run out of sockets, ports or memory, and has sent nothing. */
-const localLimits = new Set<string | undefined>(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL'])
+/** Node's error code -> what the exporter has run out of. Such an attempt never left its host. */
+const localLimits: Readonly<Record<string, string>> = {
+  EMFILE: 'the exporter has reached its limit of open files',
+  ENFILE: "the exporter's host has reached its limit of open files",
+  ENOBUFS: "the exporter's host has no buffer space for sockets",
+  ENOMEM: "the exporter's host has no memory for sockets",
+  EADDRNOTAVAIL: "the exporter's host has no local port or address to connect from",
+  EADDRINUSE: "the exporter's host has no free local port",
+}
+
+/** The failure for an error that a limit of the exporter's own process or host has caused. undefined for other errors. */
+export function localFailure(error: unknown): ReturnType<typeof failed> | undefined {
+  const code = codeOf(error) ?? ''
+  const limit = localLimits[code]
+  if (limit === undefined) return undefined
+  const { failure } = failedWith('local_limit', 'no_route', `${limit} (${code})`)
+  return { ok: false, failure: { ...failure, isExporterSide: true } }
+}
 
 /** Matches OpenSSL's error codes for certificate and handshake problems. */
 const tlsCode = /CERT|SSL|TLS|SIGNED|ISSUER|SIGNATURE|CRL|INVALID_CA|PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH|UNSPECIFIED/
@@ -42,8 +58,7 @@ export function networkFailure(error: unknown): ReturnType<typeof failed> {
   const detail = error instanceof Error && error.message !== '' ? error.message : (code ?? 'unknown network error')
   const reason = code === undefined ? undefined : byCode[code]
   if (reason !== undefined) return failed(reason, detail)
-  if (localLimits.has(code)) return failedWith('local_limit', 'no_route', detail)
-  return failed(code !== undefined && tlsCode.test(code) ? 'tls' : 'no_route', detail)
+  return localFailure(error) ?? failed(code !== undefined && tlsCode.test(code) ? 'tls' : 'no_route', detail)
 }
 
 function codeOf(error: unknown): string | undefined {

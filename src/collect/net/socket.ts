@@ -5,7 +5,7 @@ import net from 'node:net'
 import tls from 'node:tls'
 import { maxResponseDeadlineMs } from '../../model/facts/response-times.ts'
 import type { Address } from '../../model/helpers/address.ts'
-import { failed, failedWith, success, type Failure, type Result } from '../../model/helpers/result.ts'
+import { failed, failedWith, isLocalLimit, success, type Failure, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from './deadline.ts'
 import { firstAnswer } from './first-answer.ts'
 import { addressesOf, prefer } from './lookup.ts'
@@ -105,8 +105,9 @@ async function connectToAny(addresses: readonly string[], port: number, until: n
   for (const socket of sockets) if (socket !== first?.answer) socket.destroy()
   if (first !== undefined) return success(first.answer)
   // Report a failure other than `no_route` if there is any, such as a refused connection. `no_route` may only mean that
-  // this machine does not use that address's IP version.
-  const failure = failures.find(({ reason }) => reason !== 'no_route') ?? failures[0]
+  // this machine does not use that address's IP version. The same is true of a local failure, which comes last.
+  const failure =
+    failures.find(({ reason }) => reason !== 'no_route') ?? failures.find((each) => !isLocalLimit(each)) ?? failures[0]
   return inTime === undefined || failure === undefined ? failed('timeout', '') : { ok: false, failure }
 }
 

@@ -10,7 +10,7 @@ import { answerOfFailure, describeQuorumCall, readAnswer } from '../kafka/descri
 import { Pool } from '../kafka/pool.ts'
 import type { QuorumAnswer } from '../../model/facts/kraft.ts'
 import { responseDeadlineMs, slowResponseMs } from '../../model/facts/response-times.ts'
-import type { Result, Failure } from '../../model/helpers/result.ts'
+import { isLocalLimit, type Result, type Failure } from '../../model/helpers/result.ts'
 import { deadline } from '../net/deadline.ts'
 import { firstAnswer } from '../net/first-answer.ts'
 import type { Triggers } from './source.ts'
@@ -90,6 +90,7 @@ export class ForwardedQuorum {
     this.forget()
     const waiting: Failure = { reason: 'hung', detail: 'no response to DescribeQuorum yet' }
     const isPending = brokers.some((broker) => this.#lane(broker).isInUse)
+    if (!isPending && isLocalLimit(this.#lastFailure)) return undefined
     return { answer: answerOfFailure(isPending ? waiting : (this.#lastFailure ?? waiting), since), responseMs }
   }
 

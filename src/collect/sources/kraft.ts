@@ -36,7 +36,7 @@ import { ForwardedQuorum, type ForwardedAnswer } from './forwarded-quorum.ts'
 import { KraftDetails } from './kraft-details.ts'
 import { listedControllers, MigrationControllers } from './migration/controllers.ts'
 import { SettingsOfControllers } from './migration/settings.ts'
-import { success, type Failure, type Result } from '../../model/helpers/result.ts'
+import { isLocalLimit, success, type Failure, type Result } from '../../model/helpers/result.ts'
 import type { ControllerMigration } from '../../model/facts/migration.ts'
 
 /**
@@ -156,6 +156,8 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const confirmed = [...answers].flatMap(([text, answer]) => (this.#unconfirmed.has(text) ? [] : [answer]))
     this.#trackVoters([...confirmed, ...(broker ? [broker] : [])])
     const counted = this.#counted
+    // A controller that could not be asked must not count as missing, so the whole quorum is unknown.
+    if ([...counted].some((text) => this.#isLocallyLimited(text))) return undefined
     const controllers = new Map([...answers].filter(([text]) => counted.has(text)))
     this.#hasLeader = [...controllers.values()].some(({ kind }) => kind === 'described')
     this.#migration = this.#migrationViews(view, [...answers.values()])
@@ -174,6 +176,11 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       ...(this.#migration.length > 0 && { migration: this.#migration }),
       ...(this.#hasDroppedControllers && { hasDroppedControllers: true }),
     }
+  }
+
+  #isLocallyLimited(text: string): boolean {
+    const state = this.#probers.get(text)?.state
+    return state?.up === false && isLocalLimit(state.failure)
   }
 
   get #waitMs(): number {
@@ -442,7 +449,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
         const listens = await isListening(address, this.#waitMs, closedAfterMs)
         // A controller that listens is running. Reset its `unansweredSince`, so that a later failure does not appear to
         // have begun with the first rejection.
-        if (listens) prober.unansweredSince = undefined
+        if (listens === true) prober.unansweredSince = undefined
         return listens
       },
       hasAnswered: () => this.#haveAnswered.has(text),

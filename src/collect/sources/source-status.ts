@@ -3,7 +3,7 @@
  * data.
  */
 import type { Instant } from '../../model/time/instant.ts'
-import type { Failure } from '../../model/helpers/result.ts'
+import { isLocalLimit, type Failure } from '../../model/helpers/result.ts'
 import type { OverLimit, SourceStatus } from '../../model/source-status.ts'
 import { stretchedMaxAgeMs } from '../../model/facts/response-times.ts'
 import { isRateLimited } from '../../model/facts/throttling.ts'
@@ -25,6 +25,8 @@ export class SourceCounters implements Counters {
   #waitedFor = { running: 0, last: 0 }
   #refusal: string | undefined
   #overLimit: OverLimit | undefined
+  /** The local limit that the running poll has run into. */
+  #localLimit: string | undefined
   readonly #sent = new Map<string, number>()
   readonly #errors = new Map<string, Map<string, number>>()
 
@@ -75,6 +77,7 @@ export class SourceCounters implements Counters {
     // Count throttling separately from `auth`: a rate limit is neither wrong credentials nor a missing ACL.
     const reason = isRateLimited(failure) ? 'throttled' : failure.reason
     this.#count(target, reason)
+    if (isLocalLimit(failure)) this.#localLimit = failure.detail
     if (reason === 'auth') this.#refusal = `${target}: ${failure.detail}`
   }
 
@@ -109,7 +112,9 @@ export class SourceCounters implements Counters {
       failure: report.failure,
       refusal: this.#refusal,
       overLimit: this.#overLimit,
+      ...(this.#localLimit !== undefined && { localLimit: { detail: this.#localLimit, at: now.mono } }),
     }
+    this.#localLimit = undefined
   }
 
   #count(target: string, reason: string): void {

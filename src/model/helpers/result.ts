@@ -27,7 +27,8 @@ export interface Failure {
    */
   readonly found?: 'kraft_controller' | 'no_kafka'
   /**
-   * The cause is on the exporter's side, such as a missing Kerberos ticket or token, so the target's state is unknown.
+   * The cause is on the exporter's side, such as a missing Kerberos ticket or no free file descriptor, so the target's
+   * state is unknown.
    */
   readonly isExporterSide?: true
   /**
@@ -68,13 +69,18 @@ export const tlsMessages = {
 } as const
 
 /**
- * Whether the failure concerns only the exporter: it lacks credentials that the server accepts, or does not trust the
- * server's CA. The server is running, and other clients have their own credentials.
+ * Whether the failure concerns only the exporter: it lacks credentials that the server accepts, does not trust the
+ * server's CA, or could not open a socket. Other clients are not affected.
  */
 export function isRejection({ reason, detail, isExporterSide }: Failure): boolean {
   if (isExporterSide === true) return true
   if (reason !== 'tls') return reason === 'auth'
   return tlsMessages.clientCertificate.test(detail) || tlsMessages.unknownCa.test(detail)
+}
+
+/** Whether the exporter has run out of file descriptors, ports or memory, so that the attempt never left its host. */
+export function isLocalLimit(failure: Failure | undefined): boolean {
+  return failure?.sign === 'local_limit'
 }
 
 /** A certificate of the server's chain has expired, or is not valid yet. */

@@ -5,6 +5,8 @@ import { wordingOf } from '../../support/wording.ts'
 import { offlineDir, statusIn, stepsIn } from '../../support/outages.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
 import { type Status } from '../../../src/answers/status/status-json.ts'
+import { networkFailure } from '../../../src/collect/net/network-failure.ts'
+import { errorWithCode } from '../../support/local-limit.ts'
 import { failed } from '../../../src/model/helpers/result.ts'
 import { throttled } from '../../../src/model/facts/throttling.ts'
 import { failureOf } from '../../support/results.ts'
@@ -1026,6 +1028,36 @@ it('brokers do not count as down when the exporter has no Kerberos ticket', () =
       .nodes.flatMap(({ servers }) => servers)
       .map(({ text }) => text),
   ).toContainEqual(expect.stringContaining('no KDC answered in time'))
+})
+
+describe('an exporter without free descriptors', () => {
+  const { failure } = networkFailure(errorWithCode('EMFILE'))
+  const limited = { up: false, failure } as const
+
+  it.each([
+    ['one broker', () => cluster([rf3(1), rf3(2), rf3(3)], { 2: limited })],
+    ['any broker', () => cluster([rf3(1), rf3(2), rf3(3)], { 1: limited, 2: limited, 3: limited })],
+    ['its bootstrap server', () => bootstrapServer(limited)],
+  ])('for %s calls no broker down, and names its limit', (_, play) => {
+    const store = play()
+    const { level, summary, advice } = statusIn(store)
+    expect([...store.state.judgement.brokers.values()].map(({ state }) => state)).not.toContain('down')
+    expect([level, summary, advice]).toEqual([
+      'unknown',
+      expect.stringContaining('limit of open files (EMFILE)'),
+      expect.stringContaining('LimitNOFILE'),
+    ])
+  })
+
+  it('names its limit whichever source has run into it, until that is over', () => {
+    const store = cluster([rf3(1), rf3(2), rf3(3)], {})
+    const isNamed = (): boolean => findingsOf(store.state).some(({ kind }) => kind === 'local_limit')
+    store.counters.offsets.failed('kafka2:9092', failure)
+    store.pollsNothing('offsets')
+    expect(isNamed()).toBe(true)
+    store.pass(30_000).pollsNothing('offsets')
+    expect(isNamed()).toBe(false)
+  })
 })
 
 it('the KRaft controller does not count as down when the exporter has no Kerberos ticket', () => {

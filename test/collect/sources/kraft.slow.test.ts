@@ -8,6 +8,7 @@ import { plain, timed } from '../../support/connections.ts'
 import { Held, silent } from '../../../testbed/fake-kafka/behaviours.ts'
 import type { FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
 import { pollOf, TestCounters, paceOf } from '../../support/counters.ts'
+import { failToConnect } from '../../support/local-limit.ts'
 import { seen, upWith, viewOf } from '../../support/views.ts'
 
 const startBroker = useFakeBrokers()
@@ -115,6 +116,15 @@ describe('configured controllers', () => {
       detail: 'it is a controller of cluster another',
       isOtherCluster: true,
     })
+  })
+
+  it('are not reported at all while the exporter has no descriptor for a connection', async () => {
+    const leader = await startKraft()
+    const setup = new Setup([leader])
+    const lift = failToConnect()
+    expect(await setup.poll()).toBeUndefined()
+    lift()
+    await setup.until({ [leader.text]: 'described' })
   })
 
   it('are down immediately after a refused connection, and a closed socket triggers a poll', async () => {
@@ -306,6 +316,12 @@ describe('controllers that report no cluster id', () => {
 })
 
 describe('the quorum through brokers', () => {
+  it('is not reported while the exporter has no descriptor for a connection', async () => {
+    const setup = new Setup([], [await startKraft()])
+    failToConnect()
+    expect(await setup.poll()).toBeUndefined()
+  })
+
   it('is queried if no controller is configured, with fenced brokers and the metadata version', async () => {
     const broker = await startKraft()
     broker.cluster = { fenced: [3] }

@@ -6,7 +6,7 @@ import type tls from 'node:tls'
 import type { EnsembleServer, Membership } from '../../../model/facts/zookeeper.ts'
 import { responseDeadlineMs, slowResponseMs } from '../../../model/facts/response-times.ts'
 import type { Address } from '../../../model/helpers/address.ts'
-import { failed, type Failure, type FailureReason } from '../../../model/helpers/result.ts'
+import { isLocalLimit, failed, type Failure, type FailureReason } from '../../../model/helpers/result.ts'
 import { deadline } from '../../net/deadline.ts'
 import { openSocket } from '../../net/socket.ts'
 import { idleConnection, type IdleConnection } from '../../zookeeper/idle-connection.ts'
@@ -209,7 +209,8 @@ export class ServerWatch {
     this.#hasAnswered = true
     this.whyUnknown = undefined
     if (response.kind === 'unknown') {
-      this.#recordUnknownState()
+      const detail = 'it allows neither mntr nor srvr (4lw.commands.whitelist), and no AdminServer is configured for it'
+      this.#recordUnknownState(failed('auth', detail).failure)
       return
     }
     this.#idleConnection.keep()
@@ -234,11 +235,10 @@ export class ServerWatch {
     await this.#readDetails(this.state)
   }
 
-  #recordUnknownState(): void {
+  #recordUnknownState(why: Failure): void {
     this.state = undefined
-    const detail = 'it allows neither mntr nor srvr (4lw.commands.whitelist), and no AdminServer is configured for it'
-    this.whyUnknown = failed('auth', detail).failure
-    this.#client.failed(this.whyUnknown)
+    this.whyUnknown = why
+    this.#client.failed(why)
   }
 
   /**
@@ -301,10 +301,15 @@ export class ServerWatch {
     // Time out before the next poll ends, because that poll needs the result.
     const opened = await openSocket(this.#address, undefined, this.#setup.timeouts.pollMs * 0.9)
     if (opened.ok) opened.value.destroy()
-    else this.#isCutOff = opened.failure.reason === 'timeout' || opened.failure.reason === 'no_route'
+    else if (!isLocalLimit(opened.failure))
+      this.#isCutOff = opened.failure.reason === 'timeout' || opened.failure.reason === 'no_route'
   }
 
   #recordFailure(found: Failure): void {
+    if (isLocalLimit(found)) {
+      this.#recordUnknownState(found)
+      return
+    }
     const isCutOff = found.reason === 'hung' && this.#isCutOff
     const failure = isCutOff ? failed('timeout', `no connection any more; ${found.detail}`).failure : found
     this.#client.failed(failure)

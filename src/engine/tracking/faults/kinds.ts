@@ -1013,6 +1013,15 @@ export const faultKinds = {
       ifUnknown: 'keeps_firing',
     }),
   },
+  /** The exporter has run out of file descriptors or ports. The kinds for the missing facts alert. */
+  local_limit: {
+    detect: unknowns.localLimit,
+    severity: 'warning',
+    shows: 'text',
+    withoutBrokers: true,
+    runbook: 'KafkaHaCannotConnect',
+    forStop: { harmless: 'the premises ask for the facts that a stop needs' },
+  },
   cannot_connect: {
     read: connections.cannotConnect,
     // Allows for a secret's rotation, which reaches Kafka and the exporter at slightly different times.

@@ -1,6 +1,6 @@
 /** Decides why an exporter has not reached any broker yet, or why every broker rejects it. Kafka may be healthy. */
 import { lacksCredentials } from '../../../model/facts/liveness.ts'
-import { tlsMessages, type Failure, type FailureReason } from '../../../model/helpers/result.ts'
+import { isLocalLimit, tlsMessages, type Failure, type FailureReason } from '../../../model/helpers/result.ts'
 import { isLoginWithheld, isRateLimited } from '../../../model/facts/throttling.ts'
 import { isClosedInHandshake, type Watched } from '../../situation.ts'
 import { rejectedCertificates } from '../../questions/servers/certificates.ts'
@@ -30,6 +30,7 @@ const causes = {
   tls: failed('tls'),
   sasl_not_offered: ({ sign }) => sign === 'no_sasl',
   wrong_mechanism: ({ sign }) => sign === 'other_mechanism',
+  local_limit: isLocalLimit,
   throttled: isRateLimited,
   login_unanswered: isLoginWithheld,
   no_credentials: ({ isExporterSide }) => isExporterSide === true,
@@ -60,7 +61,7 @@ export interface BootstrapFailure {
   readonly address: string
   readonly failure: Failure
   readonly cause: AccessCause
-  /** The response proves a wrong setting. Without such a response, the cause may be a total outage. */
+  /** The failure proves a wrong setting or a local limit. Otherwise the cause may be a total outage. */
   readonly isProof: boolean
 }
 
@@ -126,7 +127,9 @@ function worstFailure({ bootstrapServers, history }: Watched): BootstrapFailure 
     if (target?.up !== false) return []
     const { failure } = target
     const cause = accessCauseOf(failure)
-    return [{ address, failure, cause, isProof: !inconclusiveReasons.includes(failure.reason) }]
+    return [
+      { address, failure, cause, isProof: isLocalLimit(failure) || !inconclusiveReasons.includes(failure.reason) },
+    ]
   })
   return failures.sort((a, b) => accessCauses.indexOf(a.cause) - accessCauses.indexOf(b.cause))[0]
 }

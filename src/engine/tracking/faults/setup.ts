@@ -5,6 +5,7 @@ import type { AddressProblem } from '../../subjects/brokers/addresses.ts'
 import { canaryPartitions } from '../../subjects/canary/causes.ts'
 import type { CanaryVerdict } from '../../subjects/canary/canary.ts'
 import { missingMetadata, type MissingMetadata } from '../../questions/quorum/missing-metadata.ts'
+import { localLimitOf } from '../../questions/local-limit.ts'
 import type { Situation } from '../../situation.ts'
 import { presentWith, type Detection, type FaultSubject } from './fault.ts'
 
@@ -84,9 +85,11 @@ export interface CanarySetupProblem {
   readonly brokers: readonly { readonly id: number; readonly rack: string | undefined }[]
 }
 
-export function canaryNotWorking({ judgement, view, history }: Situation): readonly Detection<CanarySetupProblem>[] {
+export function canaryNotWorking(situation: Situation): readonly Detection<CanarySetupProblem>[] {
+  const { judgement, view, history } = situation
   const { setupProblem: problem, topic = '' } = judgement.canary ?? {}
-  if (problem === undefined) return []
+  // The canary counts every failure on the exporter's side as `denied`, but no ACL lifts a local limit.
+  if (problem === undefined || (problem === 'denied' && localLimitOf(situation) !== undefined)) return []
   const all = [...history.racks].map(([id, rack]) => ({ id, rack }))
   const detail = {
     problem,

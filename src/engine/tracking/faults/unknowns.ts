@@ -5,6 +5,8 @@
 import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
 import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import { listLength } from '../../../model/helpers/int-lists.ts'
+import { isLocalLimit } from '../../../model/helpers/result.ts'
+import { localLimitOf } from '../../questions/local-limit.ts'
 import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certificates.ts'
 import type { OverLimit } from '../../../model/source-status.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
@@ -90,6 +92,10 @@ export function accessRevoked({ history: { granted }, judgement: { access } }: S
 
 export function overLimit({ sources }: Watched): readonly Detection<OverLimit>[] {
   return presentWith(sources.get('topology')?.overLimit)
+}
+
+export function localLimit(situation: Watched): readonly Detection<string>[] {
+  return presentWith(localLimitOf(situation))
 }
 
 export function leadersUnprobed(situation: Watched): readonly Detection[] {
@@ -379,6 +385,7 @@ export function zookeeperUnresponsive(situation: Situation): readonly Detection<
   const isLost = (address: string): boolean =>
     isUnresponsive(address) || whyUnknown?.has(address) === true || servers.get(address)?.state === 'not_serving'
   if (addresses.length === 0 || !addresses.every(isLost)) return []
+  if (addresses.some((address) => isLocalLimit(whyUnknown?.get(address)))) return []
   // The finding about the certificate has the cause and the fix.
   const isOfCertificate = (address: string): boolean =>
     isLockedOut(situation, 'zookeeper', address) || rejectingTheExporter(situation).some(({ id }) => id === address)

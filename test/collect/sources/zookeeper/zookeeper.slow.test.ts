@@ -8,6 +8,7 @@ import { znodes } from '../../../../testbed/scenes/coordinators.ts'
 import { startServer, healthyResponses, WatchedEnsemble } from '../../../support/ensembles.ts'
 import * as fake from '../../../support/fake-zookeeper.ts'
 import { FullBacklog } from '../../../support/full-backlog.ts'
+import { failToConnect } from '../../../support/local-limit.ts'
 import { useSteppedClock } from '../../../support/stepped-clock.ts'
 import { seen } from '../../../support/views.ts'
 
@@ -34,6 +35,17 @@ describe('a poll', () => {
       members: [{ id: 4, role: 'participant', host: 'a', client: { host: 'a', port: 2181 } }],
       version: 0x1fn,
     })
+  })
+
+  it('leaves a server unknown while the exporter has no descriptor for a connection', async () => {
+    const server = await startServer(healthyResponses('leader'))
+    const [watched, name] = [WatchedEnsemble.of([server]), addressText(server.address)]
+    await watched.observed()
+    const lift = failToConnect()
+    const ensemble = await watched.observed()
+    expect([ensemble?.servers.size, ensemble?.whyUnknown?.get(name)?.sign]).toEqual([0, 'local_limit'])
+    lift()
+    expect((await watched.observed())?.servers.get(name)?.state).toBe('leader')
   })
 
   it('sends all words once, then one word per poll, and reads the membership again after five minutes', async () => {

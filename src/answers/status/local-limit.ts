@@ -1,0 +1,13 @@
+/** The sentences for an exporter that has run out of file descriptors, local ports or memory for sockets. */
+import { capitalize } from '../../model/text/text.ts'
+import type { Wording } from './finding.ts'
+
+export const localLimitAdvice =
+  "Raise that limit on the exporter's host: for open files, LimitNOFILE or ulimit -n. The exporter needs about three descriptors for each broker."
+
+export function localLimitText(limit: string): Wording {
+  return {
+    text: `${capitalize(limit)}, so it cannot open some connections. This says nothing about Kafka.`,
+    advice: localLimitAdvice,
+  }
+}
