@@ -275,3 +275,16 @@ it('logs a stuck request once, and its end only when the broker runs', () => {
   scene.answer().probe = up()
   expect(logged()).toEqual(['request_ended'])
 })
+
+it('pages if no broker answers a request for metadata, and says when to restart the exporter', () => {
+  const { store } = new Scene()
+  const requests = [{ subject: 'topics', since: store.now.mono, isConfirmed: true }] as const
+  const unanswered = new Map([1, 2, 3].map((id) => [addressText(addressOf(id)), requests]))
+  let alerts: readonly Alert[] = []
+  for (let second = 0; second < 150; second += 2) {
+    store.pass(2_000).receives('liveness', { ...liveness({ 1: up(), 2: up(), 3: up() }), unanswered })
+    alerts = nextAlerts(alerts, store.state, store.now)
+  }
+  const blind = alerts.filter(isFiring).find(({ name }) => name === 'KafkaHaBlind')
+  expect(JSON.stringify(blind && alertTextOf(blind, store.state))).toMatch(/authorizer.*restart the exporter/)
+})

@@ -42,8 +42,7 @@ describe('a poll', () => {
     const [watched, name] = [WatchedEnsemble.of([server]), addressText(server.address)]
     await watched.observed()
     const lift = failToConnect()
-    const ensemble = await watched.observed()
-    expect([ensemble?.servers.size, ensemble?.whyUnknown?.get(name)?.sign]).toEqual([0, 'local_limit'])
+    expect(await watched.observed()).toBeUndefined()
     lift()
     expect((await watched.observed())?.servers.get(name)?.state).toBe('leader')
   })
