@@ -1,5 +1,5 @@
 /** The wording for brokers that run, but to which the exporter cannot open a connection. */
-import { isLocalLimit, isRejection, type Failure, type FailureReason } from '../../model/helpers/result.ts'
+import { isRejection, type Failure, type FailureReason } from '../../model/helpers/result.ts'
 import { brokers, capitalize } from '../../model/text/text.ts'
 import { receivesRecords } from '../../engine/subjects/brokers/brokers.ts'
 import { connectionFailureOf } from '../../engine/subjects/brokers/details.ts'
@@ -32,7 +32,6 @@ export function noNewConnectionsText({ judgement }: Situation, ids: readonly num
 export function cannotConnectText({ judgement }: Situation, ids: readonly number[]): string {
   const broker = judgement.brokers.get(ids[0] ?? -1)
   const failure = connectionFailureOf(broker)
-  if (isLocalLimit(failure)) return `No new connection to ${brokers(ids)} can be opened${symptomOf(failure)}.`
   const [takes, is] = ids.length === 1 ? ['takes', 'is'] : ['take', 'are']
   const subject = capitalize(brokers(ids))
   if (broker?.state === 'up')

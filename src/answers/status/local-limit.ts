@@ -7,7 +7,7 @@ export const localLimitAdvice =
 
 export function localLimitText(limit: string): Wording {
   return {
-    text: `${capitalize(limit)}, so it cannot open some connections. This says nothing about Kafka.`,
+    text: `${capitalize(limit)}, so some of its connections fail. That is no fault of Kafka.`,
     advice: localLimitAdvice,
   }
 }

@@ -98,6 +98,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   leaders_unprobed: (_, state, option) => unknowns.leadersUnprobedTexts(state, option),
   brokers_unsettled: (faults) => faults.map(unknowns.undecidedBrokersText),
   follower_unconfirmed: (faults) => faults.map(unknowns.unconfirmedFollowersText),
+  local_limit: (faults) => detailsOf(faults).slice(0, 1).map(localLimitText),
   partitions_unknown: (_, state) => [unknowns.partitionsUnknownText(state)],
   stalls_unwatched: each(unknowns.stallsUnwatchedText),
   writes_unproven: (faults, state) => faults.map((fault) => unknowns.writesUnprovenText(fault, state)),
@@ -139,7 +140,6 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   canary_records_lost: each(canaryLossText),
   canary_not_working: (faults, state) =>
     detailsOf(faults).map((setup) => canarySetupText(setup, toolsDuringFault(state), state.judgement.service)),
-  local_limit: each(localLimitText),
   logs_unread: (faults) => unreadLogsTexts(detailsOf(faults)),
   canary_waiting: each(canaryWaitingText),
   canary_uncovered: (faults, state) => uncoveredTexts(detailsOf(faults), toolsDuringFault(state)),

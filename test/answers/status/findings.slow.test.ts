@@ -7,6 +7,7 @@ import { statusOf } from '../../../src/answers/status/status.ts'
 import { type Status } from '../../../src/answers/status/status-json.ts'
 import { networkFailure } from '../../../src/collect/net/network-failure.ts'
 import { errorWithCode } from '../../support/local-limit.ts'
+import { findingsOfAlert } from '../../../src/outputs/alerts/alert-text.ts'
 import { failed } from '../../../src/model/helpers/result.ts'
 import { throttled } from '../../../src/model/facts/throttling.ts'
 import { failureOf } from '../../support/results.ts'
@@ -1040,13 +1041,19 @@ describe('an exporter without free descriptors', () => {
     ['its bootstrap server', () => bootstrapServer(limited)],
   ])('for %s calls no broker down, and names its limit', (_, play) => {
     const store = play()
-    const { level, summary, advice } = statusIn(store)
+    const { level, summary, advice, nextSteps } = statusIn(store)
+    expect(nextSteps).toEqual([])
     expect([...store.state.judgement.brokers.values()].map(({ state }) => state)).not.toContain('down')
     expect([level, summary, advice]).toEqual([
       'unknown',
       expect.stringContaining('limit of open files (EMFILE)'),
       expect.stringContaining('LimitNOFILE'),
     ])
+  })
+
+  it("names its limit in the broker's alert", () => {
+    const { state } = cluster([rf3(1), rf3(2), rf3(3)], { 2: limited })
+    expect(findingsOfAlert(state, 'KafkaHaCannotConnect', { broker: '2' })).toMatchObject([{ kind: 'local_limit' }])
   })
 
   it('names its limit whichever source has run into it, until that is over', () => {

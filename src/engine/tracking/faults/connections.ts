@@ -1,9 +1,10 @@
 /** The faults of brokers that run, but to which the exporter cannot open a connection. */
-import { isOutOfValidity, isRejection, type Failure } from '../../../model/helpers/result.ts'
+import { isLocalLimit, isOutOfValidity, isRejection, type Failure } from '../../../model/helpers/result.ts'
 import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
 import { connectionFailureOf, type Broker } from '../../subjects/brokers/details.ts'
+import { localLimitOf } from '../../questions/local-limit.ts'
 import type { Situation } from '../../situation.ts'
-import type { Measured, FaultReading } from './fault.ts'
+import { presentWith, type Detection, type Measured, type FaultReading } from './fault.ts'
 import type { Severity } from '../../records/faults.ts'
 
 /**
@@ -59,6 +60,24 @@ export function mayRejectClients({ judgement: { brokers } }: Situation, id: numb
   if (failure === undefined || failure.isExporterSide === true || failure.sign === 'own_certificate') return false
   const accepts = (broker: Broker): boolean => broker.state === 'up' && broker.newConnectionFailure === undefined
   return failure.reason === 'tls' || (failure.reason === 'auth' && [...brokers.values()].some(accepts))
+}
+
+export function isLocallyLimited({ judgement }: Situation, id: number): boolean {
+  return isLocalLimit(connectionFailureOf(judgement.brokers.get(id)))
+}
+
+/**
+ * The exporter has run into a limit of its own host, which the detail names. Each broker that it cannot connect to gets
+ * a detection, for that broker's alert. The severity is `unknown` if a broker has no older connection either.
+ */
+export function localLimit(situation: Situation): readonly Detection<string>[] {
+  const limited = [...situation.judgement.brokers].filter(([id]) => isLocallyLimited(situation, id))
+  if (limited.length === 0) return presentWith(localLimitOf(situation))
+  const ids = limited.map(([id]) => id)
+  const severity = severityOfCannotConnect(situation, ids)
+  return limited.map(([id, broker]) => {
+    return { subject: { broker: String(id) }, holds: true, severity, detail: connectionFailureOf(broker)?.detail ?? '' }
+  })
 }
 
 export function isUnreachableButRunning({ judgement }: Situation, id: number): boolean {

@@ -1015,7 +1015,7 @@ export const faultKinds = {
   },
   /** The exporter has run out of file descriptors or ports. The kinds for the missing facts alert. */
   local_limit: {
-    detect: unknowns.localLimit,
+    detect: connections.localLimit,
     severity: 'warning',
     shows: 'text',
     withoutBrokers: true,
@@ -1030,6 +1030,9 @@ export const faultKinds = {
     shows: 'steps',
     withoutBrokers: true,
     forStop: { blocks: 'reliance', clause: 'failing new connections', onlyOn: connections.mayRejectClients },
+    // `local_limit` has the cause and the fix.
+    isShown: (situation, { holds, brokers: [id = -1] = [] }): boolean =>
+      holds === true && !connections.isLocallyLimited(situation, id),
     severityOf: connections.severityOfCannotConnect,
     alert: warning('KafkaHaCannotConnect', 'A broker is running, but no exporter can connect to it.', {
       agreement: 'all',

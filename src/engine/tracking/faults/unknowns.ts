@@ -6,7 +6,6 @@ import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
 import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import { listLength } from '../../../model/helpers/int-lists.ts'
 import { isLocalLimit } from '../../../model/helpers/result.ts'
-import { localLimitOf } from '../../questions/local-limit.ts'
 import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certificates.ts'
 import type { OverLimit } from '../../../model/source-status.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
@@ -92,10 +91,6 @@ export function accessRevoked({ history: { granted }, judgement: { access } }: S
 
 export function overLimit({ sources }: Watched): readonly Detection<OverLimit>[] {
   return presentWith(sources.get('topology')?.overLimit)
-}
-
-export function localLimit(situation: Watched): readonly Detection<string>[] {
-  return presentWith(localLimitOf(situation))
 }
 
 export function leadersUnprobed(situation: Watched): readonly Detection[] {
