@@ -155,7 +155,9 @@ describe('the test before a renewal of metadata', () => {
   it('is not sent again for a day if a proxy has closed its connection', async () => {
     const { handlers, poll } = await authorizing()
     handlers.block(namesTopics)
-    handlers.onRequest = (request) => void (namesTopics(request) && closeSoon(request))
+    handlers.onRequest = (request) => {
+      if (namesTopics(request)) closeSoon(request)
+    }
     expect([await poll(700), handlers.maxHeld]).toEqual([false, 3])
   })
 

@@ -371,10 +371,10 @@ describe('a stop needs a quiet minute', () => {
 
   it('from the first pause of a broker until it is unstable', () => {
     const cluster = watched().pauseBroker(2, 6, 9)
-    const isRefused = (): boolean =>
-      cluster.mayStop(3).causes.some((cause) => ['just_interrupted', 'unstable_server'].includes(cause))
+    const isRefused = (each: Alerting): boolean =>
+      each.mayStop(3).causes.some((cause) => ['just_interrupted', 'unstable_server'].includes(cause))
     const seen = new Set<boolean>()
-    cluster.repeat(8, () => cluster.repeat(11, () => seen.add(cluster.pass(1) && isRefused())).pauseBroker(2, 6, 9))
+    cluster.repeat(8, () => cluster.repeat(11, () => seen.add(isRefused(cluster.pass(1)))).pauseBroker(2, 6, 9))
     expect([...seen]).toEqual([true])
   })
 
