@@ -7,26 +7,14 @@ import { routes } from '../../../src/outputs/web/routes.ts'
 import { fleetOf, member, playedMember } from '../../../testbed/scenes/fleet-scenes.ts'
 import { depsOf, pageScenes, played } from '../../../testbed/scenes/page-scenes.ts'
 import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { shop, withReaders } from '../../../testbed/scenes/topic-scenes.ts'
+import { pass, passUntilTitle, refreshOnce } from './clock.ts'
 import { subPath, useSite } from './site.ts'
 
 const site = useSite()
 const calm = () => played(pageScenes.calm, { brokers: 3 })
 const filterOf = (page: Page): Promise<string> => page.locator('main').evaluate((main) => getComputedStyle(main).filter)
 const hasTestClock = true
-
-/** Advances the script's timers and the style sheet's countdown. */
-async function pass(page: Page, seconds: number): Promise<void> {
-  await page.evaluate((ms) => {
-    for (const animation of document.getAnimations()) animation.currentTime = Number(animation.currentTime) + ms
-  }, seconds * 1_000)
-  await page.clock.runFor(seconds * 1_000)
-}
-
-/** Time passes in small steps, so that the requests of the refresh can end in between. */
-async function passUntilTitle(page: Page, title: RegExp): Promise<void> {
-  const nextTitle = (): Promise<string> => pass(page, 1).then(() => page.title())
-  await expect.poll(nextTitle, { interval: 100 }).toMatch(title)
-}
 
 it('keeps the scroll position, the focus, open fold-outs and the selection, and shows what a reload would', async () => {
   const cluster = new SimulatedCluster({ brokers: 3 })
@@ -76,6 +64,41 @@ it('reorders the clusters of a fleet without losing the focus, and turns grey li
   expect(await filterOf(page)).toBe('grayscale(1)')
 })
 
+it.each([
+  ['topics', 'topic', 'payments'],
+  ['groups', 'group', 'pay-service'],
+  ['search?q=pay', 'topic', 'payments'],
+])('on %s, Enter opens the %s that had the focus before its row moved', async (path, key, name) => {
+  const readers = { 'pay-service': 'payments', zeta: 'payments' }
+  const { page, answerWith } = await site.open(withReaders({ payments: 1, zeta: 1 }, readers).deps, path, {
+    hasTestClock,
+  })
+  const link = page.getByRole('link', { name, exact: true })
+  const rowIndex = () => link.evaluate((element) => element.closest('tr')?.rowIndex)
+  await link.focus()
+  const before = await rowIndex()
+  answerWith(routes(withReaders({ pay: 1, payments: 1, zeta: 1 }, { pay: 'payments', ...readers }).deps))
+  await refreshOnce(page)
+  expect(await rowIndex()).not.toBe(before)
+  await page.keyboard.press('Enter')
+  await page.waitForURL(`**/${key}s?${key}=${name}`)
+})
+
+it('gives the focus to no other row if its row has gone', async () => {
+  const { page, answerWith } = await site.open(shop().deps, 'topics', { hasTestClock })
+  await page.getByRole('link', { name: 'clicks' }).focus()
+  answerWith(routes(withReaders({ a: 1, b: 1, c: 1, d: 1, e: 1 }, {}).deps))
+  await refreshOnce(page)
+  expect(await page.locator('a:focus').count()).toBe(0)
+})
+
+it('stays paused after a choice of window', async () => {
+  const { page } = await site.open(calm(), '?refresh=off')
+  await page.getByRole('link', { name: '24 h' }).click()
+  await page.getByRole('heading', { name: 'Last 24 hours' }).waitFor()
+  expect(await page.locator('body').getAttribute('data-refresh')).toBe('off')
+})
+
 it('is complete without JavaScript, and refreshes', async () => {
   const outage = played(pageScenes['two-crashes'], { brokers: 3 })
   const text = await (await site.open(outage)).page.locator('main').innerText()
@@ -113,10 +136,8 @@ it.each(failures)('turns grey while the exporter %s, and recovers', async (_, fa
 it('never turns grey while the exporter answers, even if nothing changes', async () => {
   const { page } = await site.open(calm(), '', { hasTestClock })
   for (let seconds = 0; seconds < 2 * staleAfterSeconds; seconds += refreshSeconds) {
-    // A refresh restores the title, which shows that it has ended.
-    await page.evaluate("document.title = ''")
-    await pass(page, refreshSeconds)
-    await expect.poll(() => page.title()).toMatch(/^Serving/)
+    await refreshOnce(page)
+    expect(await page.title()).toMatch(/^Serving/)
     expect([await page.locator('#stale').isVisible(), await filterOf(page)]).toEqual([false, 'none'])
   }
 })

@@ -46,8 +46,13 @@ function patchAttributes(element, fresh) {
   }
 }
 
+// A link is replaced, and never patched to another address: Enter must open what the reader has chosen.
 function isSame(node, fresh) {
-  return node.nodeName === fresh.nodeName && node.id === fresh.id
+  return node.nodeName === fresh.nodeName && node.id === fresh.id && hrefOf(node) === hrefOf(fresh)
+}
+
+function hrefOf(node) {
+  return node.getAttribute?.('href')
 }
 
 // Nodes that stay are never moved, because moving a node drops its focus and its selection.
@@ -82,13 +87,22 @@ function removeAndAdvance(node) {
   return nextSibling
 }
 
+// When the rows of a list change their order, some are replaced. This finds the successor of a replaced element:
+// the one with its id, or a link to the same address, preferably in the same card.
+function successorOf(element, cardId) {
+  const href = hrefOf(element)
+  if (element.id || !href) return document.getElementById(element.id)
+  const selector = 'a[href="' + CSS.escape(href) + '"]'
+  return document.getElementById(cardId)?.querySelector(selector) ?? document.querySelector(selector)
+}
+
 function show(fresh) {
   receivedAt = Date.now()
   document.title = fresh.title
   const focused = document.activeElement
+  const cardId = focused?.closest('section[id], main')?.id
   patchChildren(document.getElementById('page'), fresh.getElementById('page'))
-  // When the rows of a list change their order, some are replaced.
-  if (focused?.isConnected === false) document.getElementById(focused.id)?.focus({ preventScroll: true })
+  if (focused?.isConnected === false) successorOf(focused, cardId)?.focus({ preventScroll: true })
   // An unchanged element keeps its animation, so the countdown to "out of date" has to be rewound.
   for (const animation of document.getAnimations()) animation.cancel()
   body.classList.remove('live', 'stale')
@@ -112,9 +126,16 @@ async function refresh() {
     const fresh = new DOMParser().parseFromString(await response.text(), 'text/html')
     // A proxy may answer with its own error page or login form.
     if (fresh.body.dataset.view === body.dataset.view) {
-      // Another version has another style sheet, and a view that has become final needs no refresh.
-      if (fresh.body.dataset.build === body.dataset.build) show(fresh)
-      else location.reload()
+      // Keep a report that the exporter has forgotten, as after a restart: this page may be its last copy.
+      if (response.status === 404 && fresh.body.classList.contains('final')) {
+        const warning = 'Out of date. The exporter no longer has this report. Copy it before you leave.'
+        document.querySelector('#stale strong').textContent = warning
+      } else if (fresh.body.dataset.build === body.dataset.build) {
+        show(fresh)
+      } else {
+        // Another version has another style sheet, and a view that has become final needs no refresh.
+        location.reload()
+      }
     }
   } catch {
     // checkAge reports the failure once it lasts.

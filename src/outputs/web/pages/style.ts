@@ -1,5 +1,6 @@
 /** The style sheet that all pages share: the frame, cards, tables, badges and the look of a page that is out of date. */
 import { colourCss, reportCss } from '../../report/style.ts'
+import { copyCss } from './copy.ts'
 import { staleAfterSeconds } from './refresh.ts'
 
 const elements = `
@@ -50,11 +51,21 @@ const components = `
 `
 
 /**
+ * The header sticks only on a screen that is wide enough for it to have at most two lines. `--covered` is the most that
+ * sticks to the top, and a link's target or a focused element is scrolled to below that.
+ *
  * On a phone the search field shares a line with the last links, so that the verdict stays high on the screen. Its type
  * has 16 px, because Safari zooms in on a field with smaller type.
  */
 const frame = `
-#header { position: sticky; top: 0; z-index: 1 }
+body { --covered: .75rem }
+body.stale { --covered: 9rem }
+#header { display: contents }
+#stale { position: sticky; top: 0; z-index: 1 }
+@media (min-width: 75rem) {
+  body { --covered: 5.5rem }
+  #header { display: block; position: sticky; top: 0; z-index: 1 }
+}
 .bar { display: flex; flex-wrap: wrap; align-items: baseline; column-gap: 1.5rem; padding: 0 max(1.5rem, 50% - 48.5rem); background: var(--bar); color: var(--on-bar) }
 .bar .cluster { min-width: 0; max-width: 100%; padding: .55rem 0 }
 .bar nav { display: flex; flex-wrap: wrap; column-gap: 1.2rem }
@@ -76,15 +87,13 @@ const frame = `
 .now { margin: 0; font-size: .85rem; font-variant-numeric: tabular-nums }
 .skip { position: absolute; left: .5rem; top: -3rem; padding: .4rem .8rem; background: var(--card) }
 .skip:focus { top: .2rem }
-[id] { scroll-margin-top: 3.5rem }
+main, :is(main, footer) * { scroll-margin-top: var(--covered) }
 footer { padding-top: 0; font-size: .85rem; color: var(--quiet) }
 footer nav a { display: inline-block; margin-right: 1rem; padding: .25rem 0 }
 @media (max-width: 46rem) {
   main, footer { padding-inline: .6rem }
   h1 { font-size: 1.25rem }
   .card { padding-inline: .75rem }
-  #header { position: static; display: contents }
-  #stale { position: sticky; top: 0; z-index: 1 }
   .bar { padding: 0 .75rem; column-gap: .5rem }
   .bar .cluster { padding-bottom: 0 }
   .bar::before { content: ""; order: 1; flex-basis: 100% }
@@ -107,4 +116,4 @@ const outOfDate = `
 .stale #stale, .stale main, .stale .now { animation-delay: 0s }
 `
 
-export const baseCss = colourCss + elements + components + frame + reportCss + outOfDate
+export const baseCss = colourCss + elements + components + frame + reportCss + copyCss + outOfDate

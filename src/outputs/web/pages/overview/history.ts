@@ -32,9 +32,10 @@ export function timelineCard(
   // Unless the reader chooses, the window is the shortest that shows how the ongoing incident began.
   const fitting = windows.find(({ ms }) => now - ms < (ongoing?.from ?? now)) ?? windows[2]
   const shown = windows.find(({ key }) => key === query.get('window')) ?? fitting
+  const queryWith = (window: string): string => new URLSearchParams({ ...Object.fromEntries(query), window }).toString()
   const choices = windows.map(
     ({ key, label }) =>
-      markup`<a href="?window=${key}#timeline"${key === shown.key && markup` aria-current="true"`}>${label}</a>`,
+      markup`<a href="?${queryWith(key)}#timeline"${key === shown.key && markup` aria-current="true"`}>${label}</a>`,
   )
   const report =
     ongoing === undefined ? [] : [markup`<a href="${links.root}${incidentHref(ongoing)}">report of this incident</a>`]
