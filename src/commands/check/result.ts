@@ -55,6 +55,7 @@ export function resultOf(observation: CheckObservation, review: RiskReport, opti
     findingHeadline(findings) ??
     riskHeadline(review, failOn) ??
     gapHeadline(state, failOn) ??
+    planHeadline(observation, plan) ??
     status
   return {
     level: headline.level,
@@ -155,6 +156,12 @@ function gapHeadline(state: State, failOn: Threshold | undefined): CheckHeadline
     summary: `Serving, but --fail-on=${failOn} cannot be decided: some configs could not be read.`,
     advice: '',
   }
+}
+
+/** The headline `unknown` if a plan was requested, but the topic configs that decide on it were not read. */
+function planHeadline({ hasSparedBrokers, refused }: CheckObservation, plan?: PlanOutcome): CheckHeadline | undefined {
+  if (plan?.state !== 'refused' || !(hasSparedBrokers || refused.includes('configs'))) return undefined
+  return { level: 'unknown', summary: 'Serving, but no plan was written: the topic configs were not read.', advice: '' }
 }
 
 function exitCodeOf(level: Status['level'], findings: readonly Finding[], { failOn, plan }: ResultOptions): number {

@@ -2,6 +2,7 @@
 import type { CheckResult, FleetCheckResult, PlanOutcome, CheckVerdict } from '../check/check-json.ts'
 import { isIncomplete } from '../check/uncertainties.ts'
 import { factsText } from '../check/fact-text.ts'
+import { mayBlockBroker } from '../check/find-zookeeper.ts'
 import { observe, type CheckObservation } from '../check/observe.ts'
 import { holdsPlan, retirePlan, writePlan } from '../check/plan-file.ts'
 import { checkMarkdown, checkText } from '../check/render.ts'
@@ -147,6 +148,13 @@ async function reviewed(
   return resultOf(observation, shown, { version, config, failOn, plan })
 }
 
+const quorumRemedy =
+  'It reads topic configs only after ZooKeeper has shown a quorum, so set --zookeeper.server. If this host cannot reach ZooKeeper and you know that it has a quorum, add --assume-quorum for this one run.'
+
+/** Whether topic configs were not read only because ZooKeeper is out of reach, as opposed to known to be failing. */
+const needsProofOfQuorum = ({ state, hasSparedBrokers }: CheckObservation): boolean =>
+  hasSparedBrokers && !mayBlockBroker(state, true)
+
 /**
  * Moves an earlier plan away and writes the new one. Leaves the file alone if some of the cluster's data is missing, or
  * if a running reassignment needs the earlier plan for --verify.
@@ -162,8 +170,9 @@ async function settlePlan(
   const lacksConfigs = observation.hasSparedBrokers || observation.refused.includes('configs')
   if (isReassigning || !hasMetadata || isIncomplete(observation) || lacksConfigs) {
     const refusal = reassignment.kind === 'refused' ? reassignment : noPlan('the check could not read all facts')
+    const remedy = needsProofOfQuorum(observation) ? ` ${quorumRemedy}` : ''
     const kept = hasPlan ? ` The file keeps its earlier plan${isReassigning ? ', for --verify' : ''}.` : ''
-    return { state: 'refused', file, text: `${file} was not written. ${refusal.text}${kept}` }
+    return { state: 'refused', file, text: `${file} was not written. ${refusal.text}${remedy}${kept}` }
   }
   const previousFile = await onDisk(file, retirePlan)
   const late: PlanOutcome = { state: 'failed', file, text: `${file} could not be written in time.` }

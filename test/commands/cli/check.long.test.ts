@@ -484,6 +484,24 @@ describe('--write-plan', () => {
     expect(readFileSync(file, 'utf8')).toBe(oldPlan)
   })
 
+  it('is not OK if it could not test the quorum, and names the flag with which it writes the plan', async () => {
+    const flag = `--write-plan=${join(directory, 'fix.json')}`
+    const { server, brokers } = await fakeCluster({ ...fragile, zookeeper: 'gone' })
+    for (const broker of brokers) {
+      const { configOf } = broker
+      broker.configOf = (resource) => (resource.type === topicResource ? configOf(resource) : { values: {} })
+    }
+    const { level, exitCode, plan } = await json(server, flag)
+    expect([level, exitCode, plan?.text]).toEqual(['unknown', 3, expect.stringContaining('--assume-quorum')])
+    expect((await json(server, flag, '--assume-quorum')).plan?.state).toBe('written')
+  })
+
+  it('does not suggest assuming a quorum that ZooKeeper denies', async () => {
+    const { server } = await fakeCluster({ ...fragile, zookeeper: notServing })
+    const { plan } = await json(server, `--write-plan=${join(directory, 'fix.json')}`)
+    expect([plan?.state, plan?.text.includes('--assume-quorum')]).toEqual(['refused', false])
+  })
+
   it('does not touch a file that is no plan', async () => {
     const file = join(directory, 'package.json')
     writeFileSync(file, '{"version":"1.0.0"}')
