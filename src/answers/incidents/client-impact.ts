@@ -8,10 +8,11 @@ import { offsetsTopic } from '../../model/facts/groups.ts'
 import type { Event, OfflinePartitions, TopicImpact } from '../../model/records/incident.ts'
 import type { QuorumEvent } from '../../engine/tracking/failovers/quorum-events.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
-import { quorumEventText } from './events.ts'
+import { quorumEventText, stillOfflineText } from './events.ts'
 import { nothingAffected, type AffectedByName, type Periods } from '../../engine/tracking/ledger/account.ts'
 import {
   bounded,
+  briefMs,
   byImpact,
   keepEnds,
   lengthOf,
@@ -264,6 +265,8 @@ export class ClientImpact {
   readonly #lostQuorums: Set<QuorumKind>
   /** The previous sample, unless a gap has followed it. */
   #last: ImpactSample | undefined
+  /** When the number of offline partitions last fell. Unset once the remaining ones are recorded, or if it rises. */
+  #partlyOnlineAt: number | undefined
 
   constructor(saved?: SavedImpact) {
     this.#unwritable = new Durations(saved?.unwritable)
@@ -310,6 +313,7 @@ export class ClientImpact {
     }
     if (sample.offlineOf !== undefined && sample.unreadable !== this.#last?.unreadable)
       this.#unreadable.addOffline(sample.offlineOf)
+    this.#noteStillOffline(sample)
     if (this.#last?.isAllUnwritable === true) {
       // The ledger can date the recovery before this sample.
       const until = Math.max(this.#last.at, Math.min(at, changes.unwritable.until))
@@ -329,8 +333,27 @@ export class ClientImpact {
     this.#last = sample
   }
 
+  /**
+   * Records which partitions of a topic stayed offline after its others got a leader, because the topic's total does
+   * not distinguish them. It waits for `briefMs`, so that an election in several steps adds no event.
+   */
+  #noteStillOffline({ at, counts, unreadable, offlineOf }: ImpactSample): void {
+    const before = this.#last?.counts.unreadable ?? 0
+    if (counts.unreadable !== before) this.#partlyOnlineAt = counts.unreadable < before ? at : undefined
+    const since = this.#partlyOnlineAt
+    if (since === undefined || at - since < briefMs) return
+    this.#partlyOnlineAt = undefined
+    const topics = [...unreadable].flatMap(([topic, { isInternal }]) => {
+      const [now, ever] = [offlineOf?.(topic), this.#unreadable.offlineOf(topic)]
+      const isPart = now?.hasMore === false && ever !== undefined && (ever.hasMore || now.ids.length < ever.ids.length)
+      return isPart ? { topic, isInternal, ids: now.ids } : []
+    })
+    if (topics.length > 0) this.addEvents([{ at: since, text: stillOfflineText(topics) }])
+  }
+
   interrupt(): void {
     for (const durations of [this.#unwritable, this.#unreadable, this.#groups]) durations.interrupt()
+    this.#partlyOnlineAt = undefined
     this.#last = undefined
   }
 

@@ -1,7 +1,7 @@
 /** Words the events of the whole cluster between two states: quorum, controller, elections and lost records. */
 import { newEvents } from '../../model/records/data-loss.ts'
 import type { Event } from '../../model/records/incident.ts'
-import { count, list, records, truncate } from '../../model/text/text.ts'
+import { count, list, ranges, records, truncate } from '../../model/text/text.ts'
 import type { QuorumEvent } from '../../engine/tracking/failovers/quorum-events.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -61,4 +61,25 @@ export function dataLossBetween(before: Situation, after: Situation): DataLossRe
     topics,
     canaryRecords,
   }
+}
+
+interface PartlyOfflineTopic {
+  readonly topic: string
+  readonly isInternal: boolean
+  readonly ids: readonly number[]
+}
+
+const maxPartlyOfflineTopics = 5
+
+/** `In orders, only partition 1 stayed offline.` One sentence for each topic, user topics first. */
+export function stillOfflineText(topics: readonly PartlyOfflineTopic[]): string {
+  const named = topics
+    .toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal))
+    .slice(0, maxPartlyOfflineTopics)
+    .map(({ topic, ids }) => {
+      const partitions = `${ids.length === 1 ? 'partition' : 'partitions'} ${ranges(ids, Infinity)}`
+      return `In ${truncate(topic, 249)}, only ${partitions} stayed offline.`
+    })
+  const others = topics.length - named.length
+  return [...named, ...(others > 0 ? [`${count(others, 'more topic')} stayed partly offline.`] : [])].join(' ')
 }

@@ -47,9 +47,9 @@ export const faultsTable = ({ from, causes }: Incident, zone: TimeZone): AmountT
 function offlineText(offline: TopicImpact['offline']): readonly string[] {
   if (offline === undefined) return []
   const { ids, hasMore } = offline
-  return [
-    `offline: ${ids.length === 1 ? 'partition' : 'partitions'} ${ranges(ids, Infinity)}${hasMore ? ' and more' : ''}`,
-  ]
+  // The duration beside the list is the topic's, so it is known to be a partition's only if there is just one.
+  const lead = ids.length === 1 ? 'offline: partition' : 'offline for all or part of that time: partitions'
+  return [`${lead} ${ranges(ids, Infinity)}${hasMore ? ' and more' : ''}`]
 }
 
 export const topicsTable = (incident: Incident, hrefs?: Hrefs): AmountTable => ({

@@ -147,6 +147,20 @@ describe('offline partitions', () => {
     expect(offlineOf('big')).toMatchObject({ ids: { length: 32 }, hasMore: true })
     expect(offlineOf('small')).toMatchObject({ ids: { length: 2 }, hasMore: false })
     expect(incident.allUnwritableMs).toBeUndefined()
-    expect(markdownOf(incident)).toMatch(/big \(offline: partitions \d+, .* and more\)/)
+    expect(markdownOf(incident)).toMatch(/big \(offline for all or part of that time: partitions \d+, .* and more\)/)
+  })
+
+  it.each([
+    [
+      'that stay offline are distinguished from those that failed over',
+      [2, 3, 4],
+      ['In orders, only partition 1 stayed offline.'],
+    ],
+    ['that all fail over add no event', [2, 3], []],
+  ])('%s', (_, killed, expected) => {
+    const deps = played((cluster) => cluster.kill(...killed).run(60), { brokers: 6, topics: { orders: 6 } }, 10)
+    const { events, topics } = onlyOne(deps.incidents())
+    expect(topics[0]?.offline?.ids).toHaveLength(killed.length)
+    expect(events.flatMap(({ text }) => /In orders.*?\./.exec(text)?.[0] ?? [])).toEqual(expected)
   })
 })
