@@ -48,14 +48,21 @@ export interface SourceReport {
   /** Sources with a problem come first. */
   readonly sources: readonly SourceDescription[]
   readonly disabled: readonly FactName[]
+  /** The sources that have nothing to read, because they need KRaft and the cluster uses ZooKeeper. */
+  readonly unused: readonly FactName[]
   readonly missingAcls: readonly string[]
   readonly whitelistGap: WhitelistGap | undefined
 }
 
+const kraftSources: readonly FactName[] = ['quorum', 'elr']
+
 export function sourceReportOf(state: State): SourceReport {
+  const { access, coordinator, quorums } = state.judgement
+  const hasNoKraft = coordinator === 'zookeeper' && !quorums.has('kraft')
+  const unused = hasNoKraft ? kraftSources.filter((name) => state.sources.get(name)?.up === true) : []
   const described = factNames.flatMap((name): readonly SourceDescription[] => {
     const status = state.sources.get(name)
-    if (status === undefined) return []
+    if (status === undefined || unused.includes(name)) return []
     const ageMs = status.lastSuccess && state.at.mono - status.lastSuccess.mono
     const health = healthOf(status, hasFreshData(state, name))
     return [
@@ -69,10 +76,10 @@ export function sourceReportOf(state: State): SourceReport {
       },
     ]
   })
-  const { access } = state.judgement
   return {
     sources: described.sort((a, b) => Number(a.level === 'ok') - Number(b.level === 'ok')),
     disabled: factNames.filter((name) => !state.sources.has(name)),
+    unused,
     missingAcls: Object.entries(missingAclTexts).flatMap(([name, text]) =>
       (access[name as keyof typeof access] ?? 0) > 0 ? [text] : [],
     ),

@@ -378,6 +378,16 @@ function impactHappenings({ impactPeriods, gaps, category }: Incident): Happenin
  */
 export const isBookkeeping = ({ source }: Entry): boolean => source === 'advice' || source === 'alert'
 
+/** Failures that are seen within this time of an incident's start count as its beginning. */
+const sameStartMs = 10_000
+
+/** When the latest fault of an incident was first seen. undefined for maintenance, and if none came after the start. */
+export function latestFailureAt({ kind, from, causes, servers }: Incident): number | undefined {
+  const failures = servers.filter(({ isBrief }) => isBrief !== true)
+  const at = Math.max(...causes.map((cause) => cause.at), ...failures.map((server) => server.from))
+  return kind !== 'maintenance' && at - from >= sameStartMs ? at : undefined
+}
+
 export const bookkeepingTitle = 'Advice and alerts'
 
 /** The entries of one server. If no phase marks the start, the cause is used as the first entry. */

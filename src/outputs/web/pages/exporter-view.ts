@@ -38,6 +38,7 @@ export function exporterView(deps: Deps, links: Links): PageContent {
 <p>${summaryOf(report, links)}</p>
 ${aclCard(report.missingAcls)}${whitelistCard(report.whitelistGap)}
 <section class="card"><h2>Sources</h2>${dataTable('Sources', sourceColumns, report.sources)}
+${report.unused.length > 0 && markup`<p class="quiet">Only for KRaft, and so not used: ${fullList(report.unused)}.</p>`}
 ${report.disabled.length > 0 && markup`<p class="quiet">Turned off or not configured: ${fullList(report.disabled)}.</p>`}</section>
 ${status.logs && factCard('Logs', logFacts(status.logs))}
 ${factCard('Outputs', outputFacts(deps.outputs()))}

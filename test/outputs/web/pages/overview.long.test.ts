@@ -119,7 +119,7 @@ describe('the figures', () => {
       'Leader unreachable': '0',
       'In-sync replica unreachable': '0',
       'acks=all writes seen stalled': '0',
-      'Under min ISR, unavailable ones included': '0',
+      'Under min ISR': '0',
       'Under-replicated': '0',
       'Broker failures tolerated by reads': '2',
       '... by acks=all writes': '1',
@@ -153,7 +153,7 @@ describe('the figures', () => {
     const sentence = deps.status().findings[1]?.text ?? ''
     const [, ofUsers, internal] = /rejected by (\d+) partitions .* and (\d+) internal/.exec(sentence) ?? []
     expect(String(Number(ofUsers) + Number(internal))).toBe(rejecting)
-    expect(figures(html)['Under min ISR, unavailable ones included']).toBe(String(underMinIsr))
+    expect(figures(html)['Under min ISR']).toBe(String(underMinIsr))
   })
 
   it('show how the unwritable partitions add up', async () => {

@@ -50,13 +50,12 @@ export function countsCard(status: Status, tallies: Tallies): Html {
  * The counts of affected partitions. During an outage they show no total, because the headline has its own, without the
  * internal topics. `unwritableText` then says what is counted.
  */
-function partitionCounts({ partitions }: Status, { unwritable, isMetadataCurrent }: Tallies): readonly Count[] {
+function partitionCounts({ partitions }: Status, tallies: Tallies): readonly Count[] {
+  const { unwritable } = tallies
   const { unavailable, underMinIsr, underReplicated } = partitions
   const isOnlyUnderReplicated = Boolean(underReplicated) && ![unwritable, unavailable, underMinIsr].some(Boolean)
-  // Show "not current" instead of 0 while Kafka still lists a failed broker in its ISRs, because that 0 would be
-  // falsely reassuring.
   const ofIsrs = (label: string, number: number | undefined, level: Level, of?: number): Count =>
-    number === 0 && isMetadataCurrent === false
+    isOutdatedZero(number, tallies)
       ? { label, value: undefined, whyUnknown: 'not current' }
       : faultCount(label, number, level, of)
   return [
@@ -65,6 +64,11 @@ function partitionCounts({ partitions }: Status, { unwritable, isMetadataCurrent
     ofIsrs('under min ISR', underMinIsr, 'critical'),
     ofIsrs('under-replicated', underReplicated, 'warning', isOnlyUnderReplicated ? partitions.total : undefined),
   ]
+}
+
+/** Whether a count of small ISRs may be 0 only because Kafka still lists a failed broker in its ISRs. */
+function isOutdatedZero(number: number | undefined, { isMetadataCurrent }: Tallies): boolean {
+  return number === 0 && isMetadataCurrent === false
 }
 
 const causeTexts: Readonly<Record<UnwritableCause, string>> = {
@@ -165,6 +169,8 @@ function figuresTable({ partitions, quorums, margin, cluster }: Status, tallies:
   const { tolerated, doubts } = tallies
   const lowest = Math.min(margin?.leader ?? Infinity, margin?.acksAll ?? Infinity)
   const isOverstated = doubts.length > 0 || tolerated === undefined || tolerated < lowest
+  const isrCell = (number: number | undefined): HtmlValue =>
+    isOutdatedZero(number, tallies) ? span('quiet', 'not current') : problemCell(number)
   const rows: readonly Row[] = [
     ['Cluster id', valueCell(cluster.id)],
     ['Partitions', valueCell(partitions.total)],
@@ -174,8 +180,8 @@ function figuresTable({ partitions, quorums, margin, cluster }: Status, tallies:
     ['Leader unreachable', problemCell(partitions.unreachableLeader)],
     ['In-sync replica unreachable', problemCell(partitions.unreachableIsr)],
     ['acks=all writes seen stalled', problemCell(partitions.stalled)],
-    ['Under min ISR, unavailable ones included', problemCell(partitions.underMinIsr)],
-    ['Under-replicated', problemCell(partitions.underReplicated)],
+    ['Under min ISR', isrCell(partitions.underMinIsr)],
+    ['Under-replicated', isrCell(partitions.underReplicated)],
     ['Broker failures tolerated by reads', marginCell(margin?.leader, isOverstated, 'reads already fail')],
     ['... by acks=all writes', marginCell(margin?.acksAll, isOverstated, 'writes already fail')],
     ...quorums.map(quorumRow),

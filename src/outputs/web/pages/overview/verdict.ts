@@ -4,7 +4,7 @@ import { markup, type Html, type HtmlValue } from '../../../../model/text/html.t
 import type { Incident } from '../../../../model/records/incident.ts'
 import { count } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
-import { categories } from '../../../report/summary.ts'
+import { categories, latestFailureAt } from '../../../report/summary.ts'
 import { timeSince, utc } from '../../../report/time.ts'
 import type { Finding } from '../../../../answers/status/finding.ts'
 import { otherProblems } from '../../../../answers/status/sections.ts'
@@ -74,7 +74,15 @@ export function incidentLine(incident: Incident, now: number, { root }: Links): 
   // the time.
   const name = incident.kind === 'maintenance' ? categories[incident.category].name : 'Incident'
   const start = timeSince(now, incident.from, utc)
-  return markup`<span><a href="${root}${incidentHref(incident)}">${name}</a> since ${start} UTC${lasted}</span>`
+  return markup`<span><a href="${root}${incidentHref(incident)}">${name}</a> since ${start} UTC${lasted}${latestFailureText(incident, now)}</span>`
+}
+
+/** Dates a failure that continues an incident. The incident's start alone would make a new failure look old. */
+function latestFailureText(incident: Incident, now: number): HtmlValue {
+  const at = latestFailureAt(incident)
+  if (at === undefined) return undefined
+  const ago = elapsedText(Math.max(1, Math.round((now - at) / 1_000)) * 1_000)
+  return sentence(`, latest failure seen at ${timeSince(now, at, utc)} (${ago} ago)`)
 }
 
 const modeNames = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const
