@@ -12,6 +12,8 @@ import {
   internalError,
   isApi,
   pageAt,
+  redirectTo,
+  searchOf,
   sendJson,
   sendText,
   withoutShadowed,
@@ -93,22 +95,11 @@ function within(cluster: FleetCluster, path: string, page: Page): RequestHandler
   }
 }
 
-function searchOf({ url }: Request): string {
-  return /\?.*/.exec(url)?.[0] ?? ''
-}
-
 function decoded(segment: string): string {
   try {
     return decodeURIComponent(segment)
   } catch {
     return segment
-  }
-}
-
-function redirectTo(location: string): RequestHandler {
-  return (request, response) => {
-    response.location(location + searchOf(request))
-    sendText(response, 307, `see ${location}\n`)
   }
 }
 

@@ -109,6 +109,19 @@ export function queryOf({ url }: Request): URLSearchParams {
   return new URLSearchParams(/\?(.*)/.exec(url)?.[1])
 }
 
+/** The request's query with its question mark, or an empty string. */
+export function searchOf({ url }: Request): string {
+  return /\?.*/.exec(url)?.[0] ?? ''
+}
+
+/** Keeps the query. Pass a relative `location`, so that the redirect works under a proxy's sub-path. */
+export function redirectTo(location: string): RequestHandler {
+  return (request, response) => {
+    response.location(location + searchOf(request))
+    sendText(response, 307, `see ${location}\n`)
+  }
+}
+
 export function sendJson(response: Response, status: number, value: unknown): void {
   sendBody(response.status(status).type('json'), `${JSON.stringify(value, undefined, 2)}\n`)
 }

@@ -40,6 +40,9 @@ const sections = {
 /** The search has no entry, because its field is on every page. */
 export type SectionName = keyof typeof sections | 'search'
 
+/** The manual's table of contents, relative to the overview. */
+export const manualIndexPath = 'docs/README.md'
+
 const fleetSections = { overview: { label: 'All clusters', path: '' }, runbook: sections.runbook } as const
 
 /** What a view needs to link to other pages. */
@@ -207,14 +210,14 @@ function namingHint({ cluster: { id } }: Frame['status']): Html {
 }
 
 function footer(frame: Frame, isLive: boolean): Html {
-  const { root, telemetryPath, status, query } = frame
+  const { root, hasRunbook, telemetryPath, status, query } = frame
   const kept = [...query].filter(([key]) => key !== 'refresh')
   const queryWith = (refresh: string): string => new URLSearchParams([...kept, ['refresh', refresh]]).toString()
   const refresh = isPaused(frame)
     ? markup`<a href="?${queryWith('on')}">Resume the refresh</a>`
     : markup`This page refreshes every ${refreshSeconds} s. <a href="?${queryWith('off')}">Pause</a>`
   return markup`<footer id="footer">
-<nav aria-label="Endpoints"><a href="${root}${telemetryPath.slice(1)}">Metrics</a><a href="${root}api/v1/status">JSON</a><a href="${root}-/healthy">Health</a><a href="${root}-/ready">Readiness</a></nav>
+<nav aria-label="Manual and endpoints">${hasRunbook && markup`<a href="${root}${manualIndexPath}">Manual</a>`}<a href="${root}${telemetryPath.slice(1)}">Metrics</a><a href="${root}api/v1/status">JSON</a><a href="${root}-/healthy">Health</a><a href="${root}-/ready">Readiness</a></nav>
 <p>kafka-ha-exporter ${status.version}. Times are UTC. ${isLive && refresh}</p>
 ${isUnnamed(frame) && namingHint(status)}</footer>`
 }

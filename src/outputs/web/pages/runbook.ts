@@ -4,10 +4,11 @@
  */
 import { posix } from 'node:path'
 import { Marked, type Token, type Tokens } from 'marked'
-import { joinHtml, markup, trustedHtml } from '../../../model/text/html.ts'
+import { joinHtml, markup, trustedHtml, type Html } from '../../../model/text/html.ts'
 import { anchorOf } from '../../../model/text/runbook-link.ts'
 import type { WebDeps } from '../contract.ts'
-import type { PageContent } from './layout.ts'
+import { redirectTo, type Page } from '../http/page-table.ts'
+import { manualIndexPath, type Links, type PageContent } from './layout.ts'
 import { dataTable, tableCss } from './view-table.ts'
 
 const css = `${tableCss}
@@ -18,7 +19,7 @@ const css = `${tableCss}
 .runbook .data td { min-width: 8rem }
 .runbook nav a { display: inline-block; margin-right: 1rem; padding: .1rem 0 }
 .runbook nav strong { display: block; margin-top: .6rem }
-.runbook nav ~ h1 { font-size: 1.3rem; margin-top: 2.5rem }
+.runbook nav ~ nav ~ h1 { font-size: 1.3rem; margin-top: 2.5rem }
 @media (min-width: 60rem) { .runbook .data tbody th { overflow-wrap: break-word } }
 @media (max-width: 60rem) { .runbook .data td { flex-basis: 100% } }
 `
@@ -30,10 +31,23 @@ export function manualViews({ runbook, manual }: Pick<WebDeps, 'runbook' | 'manu
   if (runbook === undefined) return []
   const pages = [...(manual ?? [])].map(([path, markdown]) => ({
     path: `/docs/${path}`,
-    content: () => pageView(path, markdown, manual),
+    content: (links: Links) => pageView(path, markdown, manual, links),
   }))
   return [{ path: '/runbook', content: () => runbookView(runbook, manual) }, ...pages]
 }
+
+/** The other addresses at which people look for the manual and the runbook. */
+export function manualRedirects({ runbook }: Pick<WebDeps, 'runbook'>): readonly Page[] {
+  if (runbook === undefined) return []
+  return [
+    { path: '/docs', handler: redirectTo(`./${manualIndexPath}`) },
+    { path: '/docs/', handler: redirectTo(`../${manualIndexPath}`) },
+    { path: '/runbook/', handler: redirectTo('../runbook') },
+  ]
+}
+
+const indexLink = (root: string): Html =>
+  markup`<nav aria-label="Manual"><a href="${root}${manualIndexPath}">Contents of the manual</a></nav>`
 
 export function runbookView(markdown: string, manual?: Manual): PageContent {
   const marked = rendererFor('runbooks.md', './docs/', manual)
@@ -43,7 +57,7 @@ export function runbookView(markdown: string, manual?: Manual): PageContent {
     0,
     tokens.findIndex((token) => isHeading(token) && token.depth === 2),
   )
-  const body = markup`<article class="card runbook">
+  const body = markup`<article class="card runbook">${indexLink('./')}
 ${trustedHtml(marked.parser(tokens.slice(0, start)))}
 <nav aria-label="Contents">${joinHtml(tokens.slice(start).filter(isHeading).flatMap(indexEntryOf), ' ')}</nav>
 ${trustedHtml(marked.parser(tokens.slice(start)))}
@@ -51,10 +65,11 @@ ${trustedHtml(marked.parser(tokens.slice(start)))}
   return { title: 'Runbook', body, css, isFinal: true }
 }
 
-function pageView(path: string, markdown: string, manual: Manual): PageContent {
+function pageView(path: string, markdown: string, manual: Manual, { root }: Links): PageContent {
   const marked = rendererFor(path, './', manual)
   const tokens = marked.lexer(markdown)
-  const body = markup`<article class="card runbook">\n${trustedHtml(marked.parser(tokens))}</article>`
+  const back = `docs/${path}` !== manualIndexPath && indexLink(root)
+  const body = markup`<article class="card runbook">${back}\n${trustedHtml(marked.parser(tokens))}</article>`
   return { title: tokens.find(isHeading)?.text ?? path, body, css, isFinal: true }
 }
 

@@ -59,7 +59,7 @@ it.each([
 ])('keeps every link of the runbook at %s', async (path, served) => {
   const linksIn = (html: string) => [...html.matchAll(/<a href="([^"]*)"/g)].map(([, href = '']) => href)
   const { text } = await request(served).get(path)
-  const links = linksIn(/<article[^]*<\/article>/.exec(text)?.[0].replace(/<nav.*<\/nav>/, '') ?? '')
+  const links = linksIn(/<article[^]*<\/article>/.exec(text)?.[0].replaceAll(/<nav.*<\/nav>/g, '') ?? '')
   expect(links).toHaveLength(linksIn(await marked(deps.runbook ?? '')).length)
   const local = links.filter((link) => !link.startsWith('https:'))
   expect(await deadLinks(local, path, served)).toEqual([])
@@ -67,6 +67,6 @@ it.each([
 
 it('links the pages of the manual to each other, and serves no other file', async () => {
   expect((await request(app).get('/docs/topics/canary.md')).text).toContain('<a href="./../')
-  for (const path of ['/docs/../package.json', '/docs/%2e%2e/README.md', '/docs/pictures/fleet.png', '/docs/'])
+  for (const path of ['/docs/../package.json', '/docs/%2e%2e/README.md', '/docs/pictures/fleet.png', '/docs/topics'])
     await request(app).get(path).expect(404)
 })

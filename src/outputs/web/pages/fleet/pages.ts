@@ -7,12 +7,12 @@ import { clusterSummary, failedSummary } from '../../../../answers/status/cluste
 import { fleetStatusOf, type ClusterSummary, type FleetStatus } from '../../../../answers/status/fleet.ts'
 import { knownNames } from '../../../../answers/topics/search.ts'
 import type { FleetCluster, FleetDeps } from '../../fleet-contract.ts'
-import { searchTextOf, type Frame, type PageContent } from '../layout.ts'
+import { searchTextOf, type Frame, type Links, type PageContent } from '../layout.ts'
 import { shownLevel } from '../overview/verdict.ts'
 import { queryOf, sendJson, type Page } from '../../http/page-table.ts'
 import { linksOf, sendPage } from '../pages.ts'
 import { withFailedReload } from '../../api/reload.ts'
-import { manualViews } from '../runbook.ts'
+import { manualRedirects, manualViews } from '../runbook.ts'
 import { emptySearch, fleetSearchView, searchMember } from '../search.ts'
 import { lastDay } from './last-day.ts'
 import { fleetView, type RowDetails } from './view.ts'
@@ -58,9 +58,12 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
   }
 
   /** The runbook and the manual show no status, so they read no cluster. */
-  function manualPage(path: string, view: () => PageContent): Page {
+  function manualPage(path: string, view: (links: Links) => PageContent): Page {
     const noStatus = fleetStatusOf([], deps.version, Date.now())
-    return { path, handler: (request, response) => send(request, response, 'runbook', noStatus, view()) }
+    return {
+      path,
+      handler: (request, response) => send(request, response, 'runbook', noStatus, view(linksOf(request, deps))),
+    }
   }
 
   return [
@@ -68,6 +71,7 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
     { path: '/search', handler: searchAll },
     { path: '/api/v1/status', handler: json },
     ...manualViews(deps).map(({ path, content }) => manualPage(path, content)),
+    ...manualRedirects(deps),
   ]
 }
 
