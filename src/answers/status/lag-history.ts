@@ -78,7 +78,7 @@ const emptyRing = (): Float32Array => new Float32Array(units.length * keptSample
 
 export interface Trend {
   readonly direction: 'growing' | 'shrinking' | 'steady' | 'varying'
-  /** The change of the lag in records per minute. */
+  /** The recent change of the lag in records per minute. */
   readonly perMinute: number
 }
 
@@ -99,8 +99,11 @@ export function trendOf(samples: readonly number[]): Trend | undefined {
   const oldest = extremesOf(known.slice(0, third))
   const newest = extremesOf(known.slice(-third))
   const noise = Math.max(oldest.max - oldest.min, newest.max - newest.min)
-  const [first = 0, last = 0] = [known[0], known.at(-1)]
-  const perMinute = ((last - first) * 60_000) / ((known.length - 1) * sampleIntervalMs)
+  const last = known.at(-1) ?? 0
+  // The rate is that of the newer half, because the older half may predate the change. It leaves out the last sample,
+  // which is the current lag and so not a whole interval after the one before.
+  const newer = known.slice(Math.floor(known.length / 2), -1)
+  const perMinute = (((newer.at(-1) ?? 0) - (newer[0] ?? 0)) * 60_000) / ((newer.length - 1) * sampleIntervalMs)
   const { min, max } = extremesOf(known)
   // A growing lag must also be near its peak. After a repair it falls, but is still higher than five minutes ago.
   const isAtPeak = max - last <= steadyShare * max

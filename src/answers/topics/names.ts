@@ -1,14 +1,18 @@
 /** Finds names by a part of them, and the names that are nearest to a mistyped one. Both ignore case. */
 import { distance } from 'fastest-levenshtein'
 
-/** The items whose name contains `text`: an exact match first, then those that begin with it, then the others. */
+/**
+ * The items whose name contains each word of `text`, in any order. An exact match comes first, then the names that
+ * begin with the text, then the others.
+ */
 export function matching<Item>(items: readonly Item[], nameOf: (item: Item) => string, text: string): readonly Item[] {
   const part = text.toLowerCase()
+  const words = part.split(/\s+/)
   const [exact, beginning, others]: [Item[], Item[], Item[]] = [[], [], []]
   for (const item of items) {
     const name = nameOf(item).toLowerCase()
-    const at = name.indexOf(part)
-    if (at >= 0) (name === part ? exact : at === 0 ? beginning : others).push(item)
+    if (words.every((word) => name.includes(word)))
+      (name === part ? exact : name.startsWith(part) ? beginning : others).push(item)
   }
   return [...exact, ...beginning, ...others]
 }
@@ -28,7 +32,7 @@ function editDistance(a: string, b: string): number {
 export function nearestNames(
   names: readonly string[],
   typed: string,
-  isWanted: (name: string) => boolean,
+  isWanted: (name: string) => boolean = () => true,
 ): readonly string[] {
   const wanted = typed.trim().toLowerCase()
   if (wanted === '' || wanted.length > maxComparedLength) return []

@@ -65,14 +65,17 @@ export function search(state: State, { text, wantsTopic, perPage, pageOfKind }: 
   }
 }
 
-/** A broker has several names: `2`, `broker 2`, its host and its rack. The port counts only after a colon, because all share it. */
+/** A broker has several names: `2`, `broker 2`, `broker2`, its host and its rack. The port counts only after a colon, because all share it. */
 function matchingBrokers(state: State, text: string): readonly number[] {
-  const names = [...state.judgement.brokers].flatMap(([id, { address, rack }]) => {
+  const { brokers } = state.judgement
+  const asWord = /^broker/i.test(text)
+    ? matching([...brokers.keys()], (id) => `broker${id}`, text.replace(/[\s_-]+/, ''))
+    : []
+  const names = [...brokers].flatMap(([id, { address, rack }]) => {
     const host = address && (text.includes(':') ? addressText(address) : address.host)
-    const asWord = /^broker/i.test(text) ? `broker ${id}` : undefined
-    return [String(id), asWord, host, rack].flatMap((name) => (name === undefined ? [] : { id, name }))
+    return [String(id), host, rack].flatMap((name) => (name === undefined ? [] : { id, name }))
   })
-  return [...new Set(matching(names, ({ name }) => name, text).map(({ id }) => id))]
+  return [...new Set([...asWord, ...matching(names, ({ name }) => name, text).map(({ id }) => id)])]
 }
 
 /** Whether the exporter knows a name, and so has a page for it. */

@@ -5,7 +5,7 @@ import { risksOf } from '../../engine/questions/risks/risks.ts'
 import type { State } from '../../engine/store.ts'
 import { isCanary } from '../../engine/subjects/partitions/table.ts'
 import { produceRate } from '../../engine/tracking/ledger/produce-rate.ts'
-import { judgeTopic, topicLevels, type TopicVerdict } from '../../engine/tracking/topic-verdicts.ts'
+import { absentBrokersOf, judgeTopic, topicLevels, type TopicVerdict } from '../../engine/tracking/topic-verdicts.ts'
 import type { Topic } from '../../model/facts/topology.ts'
 import { ranges } from '../../model/text/text.ts'
 import { publicFinding } from '../status/finding.ts'
@@ -115,7 +115,7 @@ export function topicSummaryOf(state: State, verdict: TopicVerdict): TopicSummar
     topic: topic.name,
     isInternal: topic.internal,
     level,
-    summary: summaryOf(verdict, tolerance, findings),
+    summary: summaryOf(verdict, tolerance, findings, absentBrokersOf(state, verdict)),
     findings,
     writes: writes.answer,
     reads: reads.answer,

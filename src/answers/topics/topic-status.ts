@@ -24,7 +24,7 @@ import { judgeTopic } from '../../engine/tracking/topic-verdicts.ts'
 import type { Topic } from '../../model/facts/topology.ts'
 import { listOf } from '../../model/helpers/int-lists.ts'
 import { pageOf } from '../../model/helpers/paging.ts'
-import { fullList, nameText, truncate } from '../../model/text/text.ts'
+import { truncate } from '../../model/text/text.ts'
 import { forecastStatusesOf } from '../risks/forecasts.ts'
 import { risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
 import { riskText } from '../risks/risk-text.ts'
@@ -89,12 +89,9 @@ function unknownTopic(state: State, name: string, wantsTopic: WantsTopic): Unkno
   }
 }
 
-/** Says that the cluster has no such topic now, with the nearest names. undefined if it has the topic. */
-export function missingTopicText(state: State, name: string, wantsTopic: WantsTopic): string | undefined {
-  if (topicNamed(state, name) !== undefined) return undefined
-  const { summary, nearest } = unknownTopic(state, name, wantsTopic)
-  const names = nearest.map((each) => nameText(each, 249))
-  return names.length === 0 ? summary : `${summary} Did you mean ${fullList(names, 'or')}?`
+/** undefined if the cluster has the topic now. */
+export function missingTopic(state: State, name: string, wantsTopic: WantsTopic): UnknownTopic | undefined {
+  return topicNamed(state, name) === undefined ? unknownTopic(state, name, wantsTopic) : undefined
 }
 
 function notChecked(state: State, minIsr: number | undefined): readonly string[] {

@@ -1,6 +1,6 @@
 /** The sentences about one topic. The page, the JSON and `status --topic` show the same ones. */
 import type { PartitionState, UnknownCause } from '../../engine/questions/topics/access.ts'
-import type { Tolerance, ToleranceGap, TopicVerdict } from '../../engine/tracking/topic-verdicts.ts'
+import type { AbsentBrokers, Tolerance, ToleranceGap, TopicVerdict } from '../../engine/tracking/topic-verdicts.ts'
 import { allOf, brokers, capitalize, count, fullList, thousands } from '../../model/text/text.ts'
 import type { Finding } from '../status/finding.ts'
 
@@ -32,11 +32,17 @@ const predicates: Readonly<Partial<Record<PartitionState, readonly [string, stri
 }
 
 /** `findings` are those of the topic's own faults. */
-export function summaryOf(verdict: TopicVerdict, tolerance: Tolerance, findings: readonly Finding[]): string {
+export function summaryOf(
+  verdict: TopicVerdict,
+  tolerance: Tolerance,
+  findings: readonly Finding[],
+  absent: AbsentBrokers,
+): string {
   const { writes, troubledBrokers, stalledGroups, hasClusterFault, areTransactionsStalled } = verdict
   const sentences = [
     accessText(verdict),
     statesText(verdict),
+    ...absenceTexts(absent),
     writes.answer === 'yes' && toleranceText(tolerance),
     troubledBrokers.length > 0 &&
       writes.failing === 0 &&
@@ -47,6 +53,15 @@ export function summaryOf(verdict: TopicVerdict, tolerance: Tolerance, findings:
     stalledGroups > 0 && `${thousands(stalledGroups)} of its consumer groups cannot commit or rebalance.`,
   ]
   return sentences.filter((sentence) => sentence !== false).join(' ')
+}
+
+function absenceTexts({ down, inMaintenance }: AbsentBrokers): readonly (string | false)[] {
+  const about = (ids: readonly number[], singular: string, plural: string): string | false =>
+    ids.length > 0 && `${capitalize(brokers(ids))} ${ids.length === 1 ? singular : plural}.`
+  return [
+    about(down, 'does not answer', 'do not answer'),
+    about(inMaintenance, 'is in maintenance', 'are in maintenance'),
+  ]
 }
 
 function accessText({ writes, reads, unknownCause }: TopicVerdict): string {
@@ -61,7 +76,9 @@ function accessText({ writes, reads, unknownCause }: TopicVerdict): string {
   const ofWrites = `${writes.answer === 'no' ? 'All' : 'Some'} writes with acks=all fail`
   // A partition that cannot be read takes no writes at all, whatever their acks.
   if (reads.answer === 'partly')
-    return writes.answer === 'no' ? `${ofWrites}, and some other writes and reads.` : 'Some writes and reads fail.'
+    return writes.answer === 'no'
+      ? `${ofWrites}. Some partitions cannot be written or read at all.`
+      : 'Some writes and reads fail.'
   return `${ofWrites}. ${reads.answer === 'yes' ? 'Can be read.' : 'Whether it can be read is not known.'}`
 }
 

@@ -26,7 +26,7 @@ Prints for how much of a period the cluster and its topics took writes, as a run
 consists of whole days in UTC. For a fleet without --cluster, prints one line for each cluster.
 
   URL                  The exporter (default ${defaultUrl}). --url=URL is the same.
-  --period=PERIOD      last-month, this-month, last-30-days (the default), or a month such as 2026-12.
+  --period=PERIOD      today, last-month, this-month, last-30-days (the default), or a month such as 2026-12.
   --from=DATE --to=DATE
                        The first and the last day instead, such as 2026-12-01. Without --to, until today.
   --topic=NAME         Only this topic.

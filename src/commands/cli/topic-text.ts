@@ -2,7 +2,14 @@
 import { verdictLine } from '../../answers/status/text.ts'
 import { factTexts, stateLabels } from '../../answers/topics/labels.ts'
 import type { PartitionStatus, TopicGroup, UnknownTopic } from '../../answers/topics/topic-json.ts'
-import { durationText, fullList, nameText, records, withoutControlCharacters } from '../../model/text/text.ts'
+import {
+  atLeastText,
+  durationText,
+  fullList,
+  nameText,
+  records,
+  withoutControlCharacters,
+} from '../../model/text/text.ts'
 import { figuresLine, periodName } from '../../outputs/report/availability-text.ts'
 import { topicImpactText } from '../../outputs/report/topic-impact-text.ts'
 import type { TopicJson } from '../../outputs/web/api/topics.ts'
@@ -68,6 +75,6 @@ function partitionLine({ partition, state, leader, replicas, isr }: PartitionSta
 function groupLine({ id, label, lag, isAbandoned }: TopicGroup): string {
   const isKnown = lag.records !== undefined && !(lag.isPartial && lag.records === 0)
   const amount = isKnown ? `${lag.isPartial ? 'at least ' : ''}${records(lag.records)}` : 'not known'
-  const age = lag.seconds ? ` (${lag.isAgePartial ? 'at least ' : ''}${durationText(lag.seconds)})` : ''
+  const age = lag.seconds ? ` (${(lag.isAgePartial ? atLeastText : durationText)(lag.seconds)})` : ''
   return `${nameText(id, 120)}: ${label}; lag ${amount}${age}${isAbandoned ? '; no longer consumes this topic' : ''}`
 }

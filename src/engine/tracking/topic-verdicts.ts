@@ -14,6 +14,7 @@ import { marginsOfTopic, type Margins } from '../subjects/redundancy/margins.ts'
 import type { Row } from './faults/fault.ts'
 import { shownFaults, type ShownFault } from './faults/faults.ts'
 import { allKinds, faultKinds, type KindWith } from './faults/kinds.ts'
+import { maintainedServers } from './turn-phases.ts'
 
 /** The levels of a topic, the most severe first. */
 export const topicLevels = ['critical', 'warning', 'unknown', 'ok'] as const
@@ -152,6 +153,25 @@ export function judgeTopic(situation: Watched, topic: Topic): TopicVerdict {
     stalledGroups,
     hasClusterFault,
     areTransactionsStalled,
+  }
+}
+
+/** The brokers with a replica of a topic that are in maintenance, or otherwise do not respond. */
+export interface AbsentBrokers {
+  /** Stopped during a turn or in a terminating pod, or catching up after that. */
+  readonly inMaintenance: readonly number[]
+  readonly down: readonly number[]
+}
+
+/** Empty for a topic without affected partitions. */
+export function absentBrokersOf(situation: Watched, { topic, affected }: TopicVerdict): AbsentBrokers {
+  const { partitions, brokers } = situation.judgement
+  const own = partitions && affected.size > 0 ? [...new Set(replicaBrokers(partitions, topic))] : []
+  const ids = own.sort((a, b) => a - b)
+  const planned = new Set(maintainedServers(situation).flatMap(({ kind, id }) => (kind === 'broker' ? Number(id) : [])))
+  return {
+    inMaintenance: ids.filter((id) => planned.has(id)),
+    down: ids.filter((id) => !planned.has(id) && brokers.get(id)?.state === 'down'),
   }
 }
 

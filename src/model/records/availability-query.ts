@@ -21,6 +21,7 @@ export const namedPeriods = new Map<string, (now: number) => DayRange>([
   ['last-month', (now) => monthOf(now, -1)],
   ['this-month', (now) => monthOf(now)],
   ['last-30-days', recentDays],
+  ['today', (now) => ({ firstDay: dayOf(now), lastDay: dayOf(now) })],
 ])
 
 export interface AvailabilityRequest extends AvailabilityQuery {

@@ -21,5 +21,5 @@ export function topicsHtml(availability: AvailabilityJson, hrefOf: (topic: strin
   const rows = availability.topics.map((row) => {
     return { name: row.topic, href: hrefOf(row.topic), tag: tagOf(row), amounts: figureTexts(row) }
   })
-  return amountsHtml('availability-more', { header: ['topic', ...figureNames(availability)], rows, notes: [] })
+  return amountsHtml('availability-more', { header: ['topic', ...figureNames(availability)], rows, notes: [] }, true)
 }

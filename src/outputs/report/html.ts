@@ -141,12 +141,20 @@ function chartOf({ incident, now, zone }: Context): Part {
   return timelineSvg(withPlannedPauses(incident.lanes, [incident]), window, options)
 }
 
-/** The first cell of a row names it, and the others are amounts. */
-function table(id: string, header: readonly string[], rows: readonly (readonly HtmlValue[])[]): Html {
+/**
+ * The first cell of a row names it, and the others are amounts. With `hasLabels`, each amount repeats its heading for a
+ * phone, on which a row of many amounts wraps.
+ */
+function table(
+  id: string,
+  header: readonly string[],
+  rows: readonly (readonly HtmlValue[])[],
+  hasLabels = false,
+): Html {
   const [subject, ...amounts] = header
   const head = markup`<thead><tr><th scope="col">${subject}</th>${amounts.map((name) => markup`<th scope="col" class="ir-number">${name}</th>`)}</tr></thead>`
   const rowHtml = ([name, ...cells]: readonly HtmlValue[]): Html =>
-    markup`<tr><th scope="row">${name}</th>${cells.map((cell) => markup`<td class="ir-number">${cell}</td>`)}</tr>\n`
+    markup`<tr><th scope="row">${name}</th>${cells.map((cell, i) => markup`<td class="ir-number"${hasLabels && markup` data-label="${amounts[i]}"`}>${cell}</td>`)}</tr>\n`
   const tableOf = (some: typeof rows): Html =>
     markup`<table${amounts.length > 1 && markup` class="ir-wide"`}>${head}<tbody>\n${some.map(rowHtml)}</tbody></table>`
   const rest = rows.slice(maxOpenRows)
@@ -176,7 +184,7 @@ function amountsCard(context: Context, heading: string, id: string, amounts: Amo
   return amounts.rows.length > 0 && card(context, heading, [amountsHtml(`${id}-${context.incident.id}`, amounts), end])
 }
 
-export function amountsHtml(id: string, { header, rows, notes }: AmountTable): HtmlValue {
+export function amountsHtml(id: string, { header, rows, notes }: AmountTable, hasLabels = false): HtmlValue {
   const cells = rows.map(({ name, href, tag, amounts, evidence }) => [
     [
       href === undefined ? name : markup`<a href="${href}">${name}</a>`,
@@ -185,7 +193,7 @@ export function amountsHtml(id: string, { header, rows, notes }: AmountTable): H
     ],
     ...amounts.map(amountOf),
   ])
-  return [table(id, header, cells), notes.map(quiet)]
+  return [table(id, header, cells, hasLabels), notes.map(quiet)]
 }
 
 function serversOf(context: Context): Part {

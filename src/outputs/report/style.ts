@@ -116,7 +116,6 @@ const incidentCss = `
 .ir-quiet { color: var(--quiet); font-size: 13px; font-weight: 400 }
 .ir-links { display: flex; flex-wrap: wrap; gap: 4px 18px; font-size: 14px }
 .ir-copy { padding: 0; border: 0; background: none; color: var(--link); font: inherit; text-decoration: underline; cursor: pointer }
-.ir-copy[data-result]::after { content: "✓ copied"; display: inline-block; margin-left: 6px; color: var(--ok); font-weight: 700 }
 @media (scripting: none) { .ir-copy { display: none } }
 .ir-figures { margin: 10px 0; padding: 10px 0; border-block: 1px solid var(--line) }
 .ir-figures dl { --state: var(--text); display: grid; grid-template-columns: repeat(4, minmax(0, 1fr)); gap: 8px 14px; margin: 0 }
@@ -163,6 +162,9 @@ const incidentCss = `
   .ir-list > li > :last-child { display: flex; flex-wrap: wrap; gap: 0 6px; align-items: baseline }
   .ir-availability .ir-wide tr { grid-template-columns: repeat(3, minmax(0, 1fr)); font-size: 12px }
   .ir .ir-availability .ir-number { padding-left: 0; text-align: left }
+  .ir-availability thead { display: none }
+  .ir-availability .ir-number { align-self: end }
+  .ir-availability .ir-number::before { content: attr(data-label); display: block; color: var(--quiet); font-weight: 400 }
 }
 @media print { .ir-fold::details-content { content-visibility: visible } .ir-links { display: none } .ir, .tl, .strip { print-color-adjust: exact } }
 `

@@ -238,4 +238,12 @@ describe('the history of lag', () => {
   ])('trend: %s', (_, samples, direction) => {
     expect(trendOf(samples)?.direction).toBe(direction)
   })
+
+  it.each([
+    ['that began within the last five minutes', [0, 0, 0, 0, 0, 20, 80, 140, 200, 260], 120],
+    ['whose current value is later than a sample would be', [0, 60, 120, 180, 240, 330], 120],
+    ['that has slowed down', [0, 300, 600, 900, 1_200, 1_500, 1_530, 1_560, 1_590, 1_620], 60],
+  ])('has the present rate of a rise %s', (_, samples, perMinute) => {
+    expect(trendOf(samples)).toEqual({ direction: 'growing', perMinute })
+  })
 })

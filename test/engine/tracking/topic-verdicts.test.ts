@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { topicSummaryOf } from '../../../src/answers/topics/topic-list.ts'
-import { summaryOf } from '../../../src/answers/topics/wording.ts'
 import { topicNamed } from '../../../src/engine/questions/topics/details.ts'
 import { toleratedFailures } from '../../../src/engine/questions/what-if/tolerance.ts'
 import { produceRate } from '../../../src/engine/tracking/ledger/produce-rate.ts'
@@ -72,7 +71,24 @@ describe('a topic', () => {
     const { cluster } = shop()
     const verdict = verdictOn(cluster.kill(2, 3, 4).run(20).store, 'orders')
     expect(verdict.stalledGroups).toBe(2)
-    expect(summaryOf(verdict, verdict.tolerance(), [])).toContain('2 of its consumer groups cannot commit')
+    expect(topicSummaryOf(cluster.store.state, verdict).summary).toContain('2 of its consumer groups cannot commit')
+  })
+
+  it('names the brokers of its own replicas that are in maintenance or do not answer', () => {
+    const { cluster } = shop()
+    const summaryOf = (name: string) => topicSummaryOf(cluster.store.state, verdictOn(cluster.store, name)).summary
+    cluster.stopForMaintenance(4).run(20)
+    expect(summaryOf('orders')).toContain('are under-replicated. Broker 4 is in maintenance. No redundancy')
+    expect(summaryOf('audit-log')).not.toContain('Broker 4')
+    cluster.kill(1).run(20)
+    expect(summaryOf('orders')).toContain('Broker 1 does not answer. Broker 4 is in maintenance.')
+  })
+
+  it('that takes no writes with acks=all and is partly offline says each in a sentence', () => {
+    const { store } = shop().cluster.kill(2, 3, 4).run(20)
+    expect(topicSummaryOf(store.state, verdictOn(store, 'orders')).summary).toMatch(
+      /^All writes with acks=all fail\. Some partitions cannot be written or read at all\./,
+    )
   })
 
   it('with a leaderless partition does not limit the failure to acks=all', () => {

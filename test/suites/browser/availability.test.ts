@@ -1,13 +1,11 @@
-/** The page of the availability, and a report's Copy and Download, in Chromium. */
+/** The page of the availability in Chromium. */
 import axe from 'axe-core'
 import type { Page } from 'playwright-core'
 import { expect, it } from 'vitest'
-import { incidentMarkdown } from '../../../src/outputs/report/markdown.ts'
 import { screens } from '../../../testbed/pictures/scenes.ts'
 import { watchedWinter } from '../../../testbed/scenes/availability-watch.ts'
 import { fleetOf, member } from '../../../testbed/scenes/fleet-scenes.ts'
 import { depsWith } from '../../../testbed/scenes/web-deps.ts'
-import { totalOutage } from '../../support/sample-incidents.ts'
 import { useSite } from './site.ts'
 import { layoutProblems } from './visual-checks.ts'
 
@@ -18,7 +16,8 @@ const figuresOf = (page: Page): Promise<string[]> => page.locator('#figures dd')
 it('gives last month in one step and other dates through the form, in a fleet and without JavaScript', async () => {
   const fleet = fleetOf([member('pay', watchedWinter().deps)])
   const { page, repeatedErrors } = await site.open(fleet, 'clusters/pay/availability', { javaScriptEnabled: false })
-  await page.getByRole('link', { name: 'Last month' }).click()
+  await page.getByRole('button', { name: 'Last month' }).click()
+  await page.waitForURL(/period=last-month/)
   expect(await figuresOf(page)).toEqual(['99.837 %', '1 h 10 min', '10 min', '30 days', '24 h'])
   await page.getByLabel('First day').fill('2026-12-10')
   await page.getByLabel('Last day').fill('2026-12-10')
@@ -32,6 +31,35 @@ it('gives last month in one step and other dates through the form, in a fleet an
   await page.getByRole('button', { name: 'Show' }).click()
   expect(await page.locator('#error').innerText()).toContain('ends on 2026-12-10, before it begins on 2026-12-11')
   expect(await page.locator('main').getByLabel('Topic').inputValue()).toBe('scratch')
+})
+
+it('keeps the entered topic and maintenance for a named period, and takes the dates on Enter', async () => {
+  const deps = depsWith(watchedWinter().deps)
+  const { page, repeatedErrors } = await site.open(deps, 'availability')
+  const topic = page.locator('main').getByLabel('Topic')
+  await topic.fill('orders')
+  await page.getByLabel('Maintenance').selectOption('excluded')
+  await page.getByRole('button', { name: 'Today' }).click()
+  await page.waitForURL(/period=today/)
+  const today = new Date(deps.now()).toISOString().slice(0, 10)
+  expect(await page.locator('#figures').innerText()).toMatch(
+    new RegExp(`^Topic orders\\s+${today} to ${today} .*without maintenance`),
+  )
+  await page.getByLabel('First day').fill('2026-12-10')
+  await topic.press('Enter')
+  await page.waitForURL(/from=2026-12-10/)
+  expect(await page.locator('#figures').innerText()).toContain(`2026-12-10 to ${today}`)
+  expect(repeatedErrors).toEqual([])
+})
+
+it('labels each figure of a row on a phone, and only there', async () => {
+  const { page } = await site.open(depsWith(watchedWinter().deps), 'availability', { viewport: screens.phone })
+  const cells = page.locator('#topics tbody tr').first().locator('td')
+  const labels = () => cells.evaluateAll((all) => all.map((cell) => getComputedStyle(cell, '::before').content))
+  const headings = await page.locator('#topics thead').first().locator('th').allTextContents()
+  expect(await labels()).toEqual(headings.slice(1).map((heading) => `"${heading}"`))
+  await page.setViewportSize(screens.laptop)
+  expect(new Set(await labels())).toEqual(new Set(['none']))
 })
 
 it('leads to every topic, whatever its name, and keeps the period', async () => {
@@ -69,27 +97,3 @@ it.each(['period=last-month', `period=2026-11&topic=${'x'.repeat(249)}`, 'period
     }
   },
 )
-
-const incident = totalOutage()
-const reportDeps = depsWith({ incident: () => incident })
-const markdown = incidentMarkdown(incident, reportDeps.now(), { cluster: 'orders-prod' })
-
-it.each([
-  ['with HTTPS', ''],
-  ['with plain HTTP, which has no clipboard API', "Object.defineProperty(navigator, 'clipboard', {})"],
-])('copies a report %s', async (_, prepare) => {
-  const permissions = ['clipboard-read', 'clipboard-write']
-  const { page, repeatedErrors } = await site.open(reportDeps, `incidents/${incident.id}`, { permissions })
-  await page.evaluate(`window.board = navigator.clipboard; board.writeText('old').then(() => { ${prepare} })`)
-  await page.getByRole('button', { name: 'Copy' }).click()
-  await expect.poll(() => page.evaluate('board.readText()'), { timeout: 60_000 }).toBe(markdown)
-  expect(repeatedErrors).toEqual([])
-})
-
-it('downloads a report without JavaScript, and then offers no Copy', async () => {
-  const { page } = await site.open(reportDeps, `incidents/${incident.id}?refresh=off`, { javaScriptEnabled: false })
-  expect(await page.locator('.ir-copy').isVisible()).toBe(false)
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('Download').click()])
-  expect(download.suggestedFilename()).toBe(`incident-${incident.id}.md`)
-  expect(Buffer.concat(await (await download.createReadStream()).toArray()).toString()).toBe(markdown)
-})

@@ -1,14 +1,14 @@
 /** The page `/availability`: the figures of the cluster or of one topic for a period, and a form to choose another. */
 import { namedPeriods, usualListedTopics } from '../../../model/records/availability-query.ts'
 import { pagingOf } from '../../../model/helpers/paging.ts'
-import { joinHtml, markup, type Html } from '../../../model/text/html.ts'
+import { markup, type Html } from '../../../model/text/html.ts'
 import { figuresHtml, topicsHtml } from '../../report/availability.ts'
 import type { AvailabilityJson } from '../../report/availability-json.ts'
 import { definition, maintenanceText, periodName, periodText, tagOf } from '../../report/availability-text.ts'
-import { availabilityReply } from '../api/availability.ts'
+import { availabilityReply, type AvailabilityReply } from '../api/availability.ts'
 import type { WebDeps } from '../contract.ts'
 import type { PageContent } from './layout.ts'
-import { topicLink } from './links.ts'
+import { didYouMean, topicLink } from './links.ts'
 import { pager } from './pager.ts'
 
 const css = `
@@ -16,7 +16,9 @@ const css = `
 .period label { display: grid; gap: 2px; min-width: 0; color: var(--quiet); font-size: 13px }
 .period :is(input, select, button) { height: 36px; max-width: 100%; padding: 0 8px; border: 1px solid var(--quiet); border-radius: 6px; background: var(--card); color: var(--text); font: 15px system-ui, sans-serif }
 .period button { padding: 0 16px; border-color: var(--link); background: var(--link); color: var(--card); font-weight: 600; cursor: pointer }
-.ir-links a[aria-current] { color: var(--text); font-weight: 700; text-decoration: none }
+.period .named { display: flex; flex-wrap: wrap; flex-basis: 100%; gap: 8px; margin: 0 }
+.period .named button { padding: 0 10px; background: none; color: var(--link); font-weight: 400 }
+.period .named [aria-current] { border-color: var(--text); color: var(--text); font-weight: 700 }
 `
 
 type Changes = Readonly<Record<string, string | undefined>>
@@ -33,28 +35,36 @@ export const availabilityHref = (changes: Changes, query = new URLSearchParams()
   `availability?${queryWith(query, changes)}`
 
 /** The page is not refreshed, because a reload without JavaScript would empty the form while it is being filled in. */
-export function availabilityView(deps: WebDeps, query: URLSearchParams): PageContent & { readonly httpStatus: number } {
+export function availabilityView(deps: WebDeps, sent: URLSearchParams): PageContent & { readonly httpStatus: number } {
+  // The button of a named period also sends the form's dates.
+  const query = new URLSearchParams([...sent].filter(([key]) => !sent.get('period') || !['from', 'to'].includes(key)))
   const page = Math.max(1, Number.parseInt(query.get('page') ?? '', 10) || 1)
   const rows = { offset: String((page - 1) * usualListedTopics), limit: undefined }
-  const { status, body: answer } = availabilityReply(deps, new URLSearchParams(queryWith(query, rows)))
-  const results =
-    'error' in answer
-      ? markup`<section class="ir-card" id="error"><h2 class="ir-title">No figures</h2><p>${answer.error}</p></section>`
-      : resultsHtml(answer, query)
+  const reply = availabilityReply(deps, new URLSearchParams(queryWith(query, rows)))
   const body = markup`<div class="ir">
 <section class="ir-card"><h1 class="ir-heading">Availability for writes</h1>
-${periodLinks(query)}${form(query, 'error' in answer ? undefined : answer)}</section>
-${results}</div>`
-  return { title: 'Availability', body, css, isFinal: true, httpStatus: status }
+${form(query, reply.status === 200 ? reply.body : undefined)}</section>
+${reply.status === 200 ? resultsHtml(reply.body, query) : errorHtml(reply, query)}</div>`
+  return { title: 'Availability', body, css, isFinal: true, httpStatus: reply.status }
 }
 
-function periodLinks(query: URLSearchParams): Html {
+function errorHtml(reply: Exclude<AvailabilityReply, { status: 200 }>, query: URLSearchParams): Html {
+  const link = (topic: string): Html => markup`<a href="${availabilityHref({ topic }, query)}">${topic}</a>`
+  const text = reply.status === 404 ? [reply.reason, didYouMean(reply.nearest.map(link))] : reply.body.error
+  return markup`<section class="ir-card" id="error"><h2 class="ir-title">No figures</h2><p>${text}</p></section>`
+}
+
+/**
+ * The named periods are buttons of the form, so that they keep what has been entered. They follow "Show", because Enter
+ * presses a form's first button.
+ */
+function periodButtons(query: URLSearchParams): Html {
   const chosen = query.get('period') ?? ((query.get('from') ?? '') === '' ? 'last-30-days' : undefined)
-  const links = [...namedPeriods.keys()].map((period) => {
-    const href = availabilityHref({ period, from: undefined, to: undefined }, query)
-    return markup`<a href="${href}"${period === chosen && markup` aria-current="true"`}>${periodName(period)}</a>`
-  })
-  return markup`<p class="ir-links">${joinHtml(links, ' ')}</p>\n`
+  const buttons = [...namedPeriods.keys()].map(
+    (period) =>
+      markup`<button name="period" value="${period}" formnovalidate${period === chosen && markup` aria-current="true"`}>${periodName(period)}</button>`,
+  )
+  return markup`<p class="named">${buttons}</p>`
 }
 
 function form(query: URLSearchParams, shown: AvailabilityJson | undefined): Html {
@@ -67,7 +77,8 @@ function form(query: URLSearchParams, shown: AvailabilityJson | undefined): Html
 <label>Last day <input type="date" name="to" value="${to}"></label>
 <label>Topic <input name="topic" value="${query.get('topic') ?? ''}" placeholder="all topics" autocapitalize="off" spellcheck="false"></label>
 <label>Maintenance <select name="maintenance"><option value="included">counts as downtime</option><option value="excluded"${isExcluded && markup` selected`}>is left out</option></select></label>
-<button>Show</button></form>\n`
+<button>Show</button>
+${periodButtons(query)}</form>\n`
 }
 
 function resultsHtml(availability: AvailabilityJson, query: URLSearchParams): Html {

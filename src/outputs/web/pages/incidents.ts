@@ -1,4 +1,5 @@
 /** The content of the pages `/incidents` and `/incidents/ID`. Every link is relative to the page that it is on. */
+import type { UnknownTopic } from '../../../answers/topics/topic-json.ts'
 import type { Availability } from '../../../model/records/availability.ts'
 import { pageOf } from '../../../model/helpers/paging.ts'
 import { markup, type Html } from '../../../model/text/html.ts'
@@ -16,7 +17,7 @@ import { topicIn, topicIncidentJson } from '../api/topics.ts'
 import { availabilityHref } from './availability.ts'
 import { runbookLink, type Links } from './layout.ts'
 import { copyButton } from './copy.ts'
-import { groupHref, topicHref, topicLink } from './links.ts'
+import { didYouMean, groupHref, hrefTo, topicHref, topicLink } from './links.ts'
 import { pager } from './pager.ts'
 
 /** That keeps the page under 200 kB. The strip and the JSON cover all incidents. */
@@ -27,7 +28,7 @@ export const incidentHref = ({ id }: Pick<Incident, 'id'>): string => `incidents
 
 /**
  * `all`: the newest first. `recordedSince`: since when the record of incidents is complete. `query` selects a page, and
- * the incidents of one topic. `missingTopicText` has a sentence for a topic that the cluster does not have now.
+ * the incidents of one topic. `missingTopic` describes a topic that the cluster does not have now.
  */
 export function incidentListView(
   all: readonly Incident[],
@@ -35,7 +36,7 @@ export function incidentListView(
   recordedSince?: number,
   availability?: Availability,
   query = new URLSearchParams(),
-  missingTopicText?: (topic: string) => string | undefined,
+  missingTopic?: (topic: string) => UnknownTopic | undefined,
 ): Html {
   const topic = topicIn(query)
   const ofTopic = topic === undefined ? undefined : incidentsOfTopic(all, topic)
@@ -48,9 +49,13 @@ export function incidentListView(
       : 'No incident that affected this topic has been recorded.'
   const options = { hrefOf: incidentHref, noteOf: (incident: Incident) => impacts.get(incident) }
   const list = incidents.length === 0 ? markup`<p>${none}</p>` : incidentList(page.items, now, options)
+  const missing = topic === undefined ? undefined : missingTopic?.(topic)
+  const nearest = (missing?.nearest ?? []).map(
+    (name) => markup`<a href="${hrefTo('', 'incidents', { topic: name })}">${name}</a>`,
+  )
   const filter =
     topic !== undefined &&
-    markup`<p id="filter">Only those that affected, or may have affected, the topic ${topicLink(topic, './')}. ${missingTopicText?.(topic)} <a href="incidents">All incidents</a></p>`
+    markup`<p id="filter">Only those that affected, or may have affected, the topic ${topicLink(topic, './')}. ${missing?.summary}${didYouMean(nearest)} <a href="incidents">All incidents</a></p>`
   const byTopic = availability && availabilityCard(availabilityJson(availability))
   return markup`<div class="ir">
 <section class="ir-card"><h1 class="ir-heading">Incidents of the last ${stripDays} days</h1>${filter}

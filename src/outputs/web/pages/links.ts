@@ -3,7 +3,7 @@
  * browsers and proxies rewrite `..` and slashes there.
  */
 import { maxLinkedIdLength } from '../../../model/facts/groups.ts'
-import { markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
+import { joinHtml, markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
 import { truncate } from '../../../model/text/text.ts'
 
 /** `root` is the relative path to the overview, as in `Links`. */
@@ -21,6 +21,13 @@ export function groupHref(group: string, root: string): string | undefined {
 
 export function topicLink(name: string, root: string, text = truncate(name, 249)): Html {
   return markup`<a href="${topicHref(name, root)}">${text}</a>`
+}
+
+/** Offers the names that are nearest to an unknown one. */
+export function didYouMean(links: readonly HtmlValue[]): HtmlValue {
+  if (links.length === 0) return undefined
+  const others = links.length > 1 && [joinHtml(links.slice(0, -1), ', '), ' or ']
+  return markup` Did you mean ${others}${links.at(-1)}?`
 }
 
 export function groupLink(id: string, root: string): HtmlValue {

@@ -5,7 +5,7 @@ import { usualListedTopics } from '../../../model/records/availability-query.ts'
 import { incidentMarkdown } from '../../report/markdown.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
 import { knownNames } from '../../../answers/topics/search.ts'
-import { missingTopicText } from '../../../answers/topics/topic-status.ts'
+import { missingTopic } from '../../../answers/topics/topic-status.ts'
 import { topicIn } from '../api/topics.ts'
 import type { WebDeps } from '../contract.ts'
 import { availabilityView } from './availability.ts'
@@ -17,7 +17,7 @@ import { overviewView } from './overview/view.ts'
 import { risksView } from './risks-view.ts'
 import { queryOf, type Page } from '../http/page-table.ts'
 import { sendBody } from '../http/send-body.ts'
-import { manualViews } from './runbook.ts'
+import { manualRedirects, manualViews } from './runbook.ts'
 import { whyUnknown } from './unknown-incident.ts'
 import { searchView } from './search.ts'
 import { topicsView } from './topics/view.ts'
@@ -37,7 +37,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
         deps.recordedSince(),
         deps.availability(topicIn(query), { limit: usualListedTopics }),
         query,
-        (topic) => missingTopicText(deps.state(), topic, deps.wantsTopic),
+        (topic) => missingTopic(deps.state(), topic, deps.wantsTopic),
       ),
     })),
     { path: '/incidents/ID.md', pattern: /^\/incidents\/[^/]+\.md$/, handler: markdownOfIncident(deps) },
@@ -48,7 +48,8 @@ export function browserPages(deps: WebDeps): readonly Page[] {
     page('/search', 'search', ({ links, query }) => searchView(deps, links, query)),
     page('/risks', 'risks', ({ links }) => risksView(deps, links)),
     page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),
-    ...manualViews(deps).map(({ path, content }) => page(path, 'runbook', content)),
+    ...manualViews(deps).map(({ path, content }) => page(path, 'runbook', ({ links }) => content(links))),
+    ...manualRedirects(deps),
   ]
 }
 

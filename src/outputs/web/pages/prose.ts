@@ -1,5 +1,6 @@
-/** Puts a sentence into HTML, and links the topics and consumer groups that it names. */
+/** Puts a sentence into HTML, and links the topics, consumer groups or Kafka terms that it names. */
 import { markup, type HtmlValue } from '../../../model/text/html.ts'
+import { anchorOf } from '../../../model/text/runbook-link.ts'
 import { keptTogether, sentence } from '../../report/sentence.ts'
 import type { Links } from './layout.ts'
 import { groupHref, topicHref } from './links.ts'
@@ -19,6 +20,16 @@ const maxCueLength = 20
  */
 export function prose(text: string, links: Links): HtmlValue {
   return sentence(text, (part) => withLinks(part, links))
+}
+
+/** The terms that a topic's owner may not know. The glossary has a heading for each. */
+const term = /(?<![\w.-])(acks=all|min ISR|ISR)(?![\w-])/
+
+/** Links Kafka's terms to the glossary, if the installation has the manual. */
+export function withTerms(text: string, { root, hasRunbook }: Links): HtmlValue {
+  const link = (name: string): HtmlValue =>
+    hasRunbook ? markup`<a class="term" href="${root}docs/reference/glossary.md#${anchorOf(name)}">${name}</a>` : name
+  return sentence(text, (part) => part.split(term).map((each, i) => (i % 2 === 1 ? link(each) : keptTogether(each))))
 }
 
 function withLinks(text: string, links: Links): HtmlValue {

@@ -67,11 +67,15 @@ describe('the pages', () => {
 
 describe('the layout', () => {
   const incident = totalOutage()
-  // The incident's report links to its topics, so they have to exist.
-  const { deps } = withReaders(Object.fromEntries(incident.topics.map(({ topic }) => [topic, 1])), {})
+  // The incident's report links to its topics and groups, so they have to exist.
+  const { deps } = withReaders(Object.fromEntries(incident.topics.map(({ topic }) => [topic, 1])), {
+    billing: 'orders',
+    'search-indexer': 'orders',
+  })
   const app = routes(
     depsWith({
       runbook: '# Runbook',
+      manual: deps.manual,
       state: () => deps.state(),
       availability: (topic, query) => deps.availability(topic, query),
       incidents: () => [incident],

@@ -210,6 +210,11 @@ describe('the search', () => {
     [' retry ', ['orders.retry'], [], []],
     ['2', [], [], ['2']],
     ['broker 3', [], [], ['3']],
+    ['Broker3', [], [], ['3']],
+    ['broker-3', [], [], ['3']],
+    ['broker', [], [], ['1', '2', '3', '4']],
+    ['retry  orders', ['orders.retry'], [], []],
+    ['order mail', [], ['order-mailer'], []],
     ['kafka4:9092', [], [], ['4']],
     ['eu-1a', [], [], ['1', '4']],
     ['odrers', ['orders'], [], []],
@@ -318,8 +323,31 @@ it.each(['/topics', '/topics?topic=orders', '/search?q=o', '/api/v1/topics', '/a
 )
 
 it('/incidents says if the cluster has no such topic', async () => {
-  expect(await html(calm, '/incidents?topic=ordrs')).toContain('no such topic to the exporter. Did you mean orders?')
+  expect(await html(calm, '/incidents?topic=ordrs')).toContain(
+    'no such topic to the exporter. Did you mean <a href="incidents?topic=orders">orders</a>?',
+  )
   expect(await html(calm, '/incidents?topic=orders')).not.toContain('no such topic')
+})
+
+it('/availability links the nearest names of an unknown topic, and keeps the period', async () => {
+  expect(await html(calm, '/availability?period=today&topic=ordrs')).toContain(
+    'Did you mean <a href="availability?period=today&amp;topic=orders">orders</a>?',
+  )
+})
+
+it('an unknown group is not found, and has links to the nearest names', async () => {
+  const response = await get(calm, '/groups?group=biling')
+  expect([response.status, linked(await response.text(), 'group')]).toEqual([404, ['billing']])
+  expect((await get(calm, '/groups?group=billing')).status).toBe(200)
+})
+
+it.each(['/topics', '/topics?topic=orders'])("%s links Kafka's terms to headings of the glossary", async (path) => {
+  const terms = [...(await html(outage, path)).matchAll(/href="\.\/docs\/reference\/glossary\.md#([^"]+)"/g)]
+  const anchors = new Set(terms.map(([, anchor]) => anchor))
+  expect(anchors).toEqual(new Set(['acksall', 'min-isr']))
+  const glossary = await html(outage, '/docs/reference/glossary.md')
+  for (const anchor of anchors) expect(glossary).toContain(`id="${anchor}"`)
+  expect(await html({ ...outage, runbook: undefined }, path)).not.toContain('glossary')
 })
 
 describe('status --topic', () => {

@@ -76,6 +76,25 @@ describe('consumer groups', () => {
     expect(html).toContain('>at least 30 s<')
   })
 
+  it('never round up an age that is a lower bound', () => {
+    const offsets = [
+      { lag: 5, ageMs: 230_000 },
+      { lag: 7, ageMs: Number.NaN },
+    ]
+    expect(groups(withGroups(healthy(), [{ id: 'g', offsets }]))).toContain('>at least 3 min<')
+  })
+
+  it('have the clock time since which an offset has not moved, once it has waited', () => {
+    const pageOf = (unmovedMs: number): string => {
+      const store = withGroups(healthy(), [{ id: 'g', offsets: [{ lag: 5, ageMs: 600_000, unmovedMs }] }])
+      return groups(store.tick(4_000).receives('reassignments', { access: 'granted', partitions: [] }), { group: 'g' })
+    }
+    const since = new Date(healthy().now.wall - 230_000).toISOString().slice(11, 19)
+    expect(pageOf(230_000)).toContain(`The offset in orders-0 has not moved since ${since} UTC or earlier.`)
+    expect(pageOf(230_000)).toContain('for at least 3 min')
+    expect(pageOf(5_000)).not.toContain('has not moved')
+  })
+
   it('show no peak of 0 for a lag that was never known', () => {
     const html = groups(withGroups(healthy(), [{ id: 'g', offsets: [{ lag: Number.NaN }] }]), { group: 'g' })
     expect(html).toContain('>No samples</p>')
@@ -136,6 +155,14 @@ describe('the exporter', () => {
     expect(exporter(healthy())).toContain('Every source has current data')
     expect(exporter(healthy().tick(20_000))).toContain('>stale<')
     expect(exporter(healthy().fails('offsets'))).toContain('No result within 3000 ms')
+  })
+
+  it('does not call the KRaft quorum current in a cluster with ZooKeeper', () => {
+    const row = '<th scope="row">quorum</th>'
+    const html = exporter(healthy().receives('quorum', { controllers: new Map() }))
+    expect(html).not.toContain(row)
+    expect(html).toContain('Only for KRaft, and so not used: quorum')
+    expect(exporter(new SimulatedCluster({ brokers: 3 }).run(4).store)).toContain(row)
   })
 
   it('does not call the logs of a dead sidecar current', () => {

@@ -1,7 +1,7 @@
 /** The cells that the list of consumer groups and the page of one group share. */
 import type { GroupLimit } from '../../../../model/settings/group-limits.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
-import { durationText } from '../../../../model/text/text.ts'
+import { atLeastText, durationText } from '../../../../model/text/text.ts'
 import { limitText } from '../../../../answers/status/group-diagnosis.ts'
 import { labelsOf, type GroupLevel, type Lag } from '../../../../answers/status/groups.ts'
 import { symbolOf } from '../layout.ts'
@@ -15,14 +15,26 @@ export function stateLabel(level: GroupLevel, label: string): Html {
   return markup`${levelSymbol(level)} <strong class="${level === 'idle' ? 'unknown' : level}">${label}</strong>`
 }
 
+type Format = (value: number) => string
+
+const atLeastRecords: Format = (records) => `at least ${numberText(records)}`
+
 export const lagColumns: readonly Column<{ readonly lag: Lag }>[] = [
-  { title: 'Lag (records)', cell: ({ lag }) => lagCell(lag.records, lag.isPartial, numberText), isNumber: true },
-  { title: 'Age', cell: ({ lag }) => lagCell(lag.seconds, lag.isAgePartial, durationText), isNumber: true },
+  {
+    title: 'Lag (records)',
+    cell: ({ lag }) => lagCell(lag.records, lag.isPartial, numberText, atLeastRecords),
+    isNumber: true,
+  },
+  {
+    title: 'Age',
+    cell: ({ lag }) => lagCell(lag.seconds, lag.isAgePartial, durationText, atLeastText),
+    isNumber: true,
+  },
 ]
 
-function lagCell(value: number | undefined, isPartial: boolean, format: (value: number) => string): HtmlValue {
+function lagCell(value: number | undefined, isPartial: boolean, exact: Format, atLeast: Format): HtmlValue {
   if (value === undefined || (isPartial && value === 0)) return unknownCell
-  return `${isPartial ? 'at least ' : ''}${format(value)}`
+  return isPartial ? atLeast(value) : exact(value)
 }
 
 export function limitCell(limits: readonly GroupLimit[], isOver: boolean): Html {

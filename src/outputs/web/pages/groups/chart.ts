@@ -29,13 +29,13 @@ export function trendCell({ samples, trend }: LagOverTime): Html {
 
 export function trendText(trend: Trend | undefined): HtmlValue {
   if (trend === undefined) return markup`<span class="quiet">no trend yet</span>`
-  const perMinute = Math.abs(trend.perMinute)
-  const rate = perMinute < 1 ? 'slowly' : `by ${numberText(Math.round(perMinute))}/min`
+  const perMinute = trend.direction === 'shrinking' ? -trend.perMinute : trend.perMinute
+  const rate = perMinute < 1 ? '' : ` by ${numberText(Math.round(perMinute))}/min`
   switch (trend.direction) {
     case 'growing':
-      return `↗ growing ${rate}`
+      return `↗ growing${rate}`
     case 'shrinking':
-      return `↘ shrinking ${rate}`
+      return `↘ shrinking${rate}`
     case 'steady':
       return markup`<span class="quiet">steady</span>`
     case 'varying':

@@ -14,6 +14,8 @@ import {
   type GroupVerdict,
   type PartitionLag,
 } from '../../../../answers/status/groups.ts'
+import { unmovedOffsetOf, type UnmovedOffset } from '../../../../answers/status/unmoved-offset.ts'
+import { timeSince, utc } from '../../../report/time.ts'
 import type { WebDeps } from '../../contract.ts'
 import type { Links } from '../layout.ts'
 import { topicLink } from '../links.ts'
@@ -57,13 +59,19 @@ export function oneGroup(
   const limit = limits.length === 1 && limits[0]?.isIgnored === false ? limits[0] : undefined
   const detail = groupDetailOf(state, id, query.get('page'))
   return markup`<section class="card"><p>${stateLabel(level, label)} ${prose(text, links)} ${cause && causeTexts[cause]}</p>
-${advice !== '' && markup`<p><strong>To do:</strong> ${prose(advice, links)}</p>`}${commands}
+${unmovedLine(unmovedOffsetOf(verdict, state), state.at.wall)}${advice !== '' && markup`<p><strong>To do:</strong> ${prose(advice, links)}</p>`}${commands}
 <p>Limit: ${limitCell(limits, level !== 'idle' && !verdict.isMissing && exceeds(verdict) === true)} ${labelLinks(limits, root)}</p>
 ${facts && markup`<p class="quiet">${facts.join(', ')}</p>`}</section>
 <section class="card"><h2>Lag in the last ${historyText}</h2><div class="charts">
 ${scaledChart('Age of the oldest unread record', inSeconds.samples, durationText, limit && limit.maxLagMs / 1_000)}
 ${scaledChart(markup`Unread records${inRecords.trend && [': ', trendText(inRecords.trend)]}`, inRecords.samples, numberText, limit?.maxRecords)}</div></section>
 ${detail && detail.topics.length > 0 && detailTables(detail, root, query)}`
+}
+
+function unmovedLine(unmoved: UnmovedOffset | undefined, now: number): HtmlValue {
+  if (unmoved === undefined) return undefined
+  const { topic, partition, since } = unmoved
+  return markup`<p class="name">The offset in ${truncate(topic, 249)}-${partition} has not moved since ${timeSince(now, since, utc)} UTC or earlier.</p>`
 }
 
 function detailTables({ topics, partitions }: GroupDetail, root: string, query: URLSearchParams): Html {

@@ -16,9 +16,10 @@ import {
   type GroupVerdict,
   type LagOverTime,
 } from '../../../../answers/status/groups.ts'
+import { nearestNames } from '../../../../answers/topics/names.ts'
 import type { WebDeps } from '../../contract.ts'
 import { symbolOf, type Links, type PageContent } from '../layout.ts'
-import { groupLink } from '../links.ts'
+import { didYouMean, groupLink } from '../links.ts'
 import { pager } from '../pager.ts'
 import { prose } from '../prose.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from '../view-table.ts'
@@ -52,11 +53,11 @@ export function groupsView(deps: Deps, links: Links, query: URLSearchParams): Pa
   if (id !== null) {
     const group = groups?.find((candidate) => candidate.id === id)
     const title = `Consumer group ${truncate(id)}`
-    const content =
-      group === undefined ? markup`<p>The exporter does not know this group.</p>` : oneGroup(group, deps, links, query)
+    const content = group === undefined ? unknownGroup(id, groups ?? [], root) : oneGroup(group, deps, links, query)
     return {
       title,
       css,
+      httpStatus: group === undefined ? 404 : 200,
       body: markup`<h1 class="name">${title}</h1>\n${back}${notes}${alertLines(alerts.get(id), links)}${content}`,
     }
   }
@@ -72,6 +73,12 @@ export function groupsView(deps: Deps, links: Links, query: URLSearchParams): Pa
     label === null && limitTable(entries, root),
   ]
   return { title, css, body: markup`<h1 class="name">${title}</h1>\n${filter}${notes}${content}` }
+}
+
+function unknownGroup(id: string, groups: readonly GroupVerdict[], root: string): Html {
+  const ids = groups.map((group) => group.id)
+  const nearest = nearestNames(ids, id).map((name) => groupLink(name, root))
+  return markup`<p class="name">The exporter does not know this group.${didYouMean(nearest)}</p>`
 }
 
 const levelNames: Readonly<Record<GroupLevel, string>> = {

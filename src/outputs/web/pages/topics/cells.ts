@@ -9,6 +9,7 @@ import { replicaCss } from '../replicas.ts'
 import { dataTable, numberText, tableCss, unknownCell } from '../view-table.ts'
 
 export const topicCss = `${tableCss}${replicaCss}
+.term { color: inherit; text-decoration: underline dotted; text-underline-offset: .15em }
 .topic { max-width: 80rem }
 .lasted { display: inline-block; font-size: .85rem }
 .data strong + .quiet { margin-left: .3rem }

@@ -7,7 +7,7 @@ import type { PartitionStatus, TopicGroup, TopicRisk, UnknownTopic } from '../..
 import { groupsPerPage } from '../../../../answers/topics/topic-status.ts'
 import { pagingOf } from '../../../../model/helpers/paging.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
-import { bytesText, capitalize, count } from '../../../../model/text/text.ts'
+import { atLeastText, bytesText, capitalize, count } from '../../../../model/text/text.ts'
 import { figureNames, figureTexts, periodName } from '../../../report/availability-text.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { momentText, utc } from '../../../report/time.ts'
@@ -20,7 +20,7 @@ import { badge, runbookLink, symbolOf, type Level, type Links, type PageContent 
 import { groupLink, hrefTo, topicLink } from '../links.ts'
 import { card } from '../overview/parts.ts'
 import { pager } from '../pager.ts'
-import { prose } from '../prose.ts'
+import { prose, withTerms } from '../prose.ts'
 import { chip, replicaLegend } from '../replicas.ts'
 import { dataTable, unknownCell, type Column } from '../view-table.ts'
 import { answerLevels, partitionLabel, topicCss } from './cells.ts'
@@ -57,7 +57,7 @@ ${names.length > 0 && markup`<p>The nearest names:</p><ul class="name" id="neare
 function answerCard(topic: TopicJson, status: Status, links: Links): Html {
   const { level, summary, writes, reads, toleratedFailures: failures, notChecked } = topic
   const figure = (name: string, tone: Level, value: string): Html =>
-    markup`<div><dt>${name}</dt><dd class="${tone}">${value}</dd></div>`
+    markup`<div><dt>${withTerms(name, links)}</dt><dd class="${tone}">${value}</dd></div>`
   const toleranceTone = failures === undefined ? 'unknown' : failures > 0 ? 'ok' : failures < 0 ? 'critical' : 'warning'
   const figures = [
     figure('Writes with acks=all', answerLevels[writes], answerLabels[writes]),
@@ -76,9 +76,9 @@ function answerCard(topic: TopicJson, status: Status, links: Links): Html {
     status.level !== 'ok' &&
     markup`<p class="of-cluster name">${symbolOf(status.level)} <strong>The cluster:</strong> ${prose(status.summary, links)} <a class="nowrap" href="${links.root}">What to do</a></p>`
   return markup`<section class="card answer ${level}" id="answer" aria-label="Answer">
-<p class="headline" role="status">${badge(level)} ${sentence(summary)}</p>
+<p class="headline" role="status">${badge(level)} ${withTerms(summary, links)}</p>
 <dl>${figures}</dl>
-<p id="facts">${sentence(factTexts(topic).join(' · '))}</p>
+<p id="facts">${withTerms(factTexts(topic).join(' · '), links)}</p>
 ${findings}${notChecked.map((text) => markup`<p class="quiet">${sentence(text)}</p>`)}${ofCluster}</section>\n`
 }
 
@@ -87,7 +87,7 @@ function partitionsCard(topic: TopicJson, query: URLSearchParams): Html {
   const stateCell = ({ state, since, mayBeOlder }: PartitionStatus): HtmlValue => [
     partitionLabel(state),
     since !== undefined &&
-      markup` <span class="quiet lasted">no writes for ${mayBeOlder && 'at least '}${sentence(ageText(since, time))}</span>`,
+      markup` <span class="quiet lasted">no writes for ${sentence(mayBeOlder ? atLeastText(Math.floor((Date.parse(time) - Date.parse(since)) / 1_000)) : ageText(since, time))}</span>`,
   ]
   const columns: readonly Column<PartitionStatus>[] = [
     { title: 'Partition', cell: ({ partition }) => partition },

@@ -15,6 +15,7 @@ import { sentence } from '../../../report/sentence.ts'
 import type { WebDeps } from '../../contract.ts'
 import { symbolOf, type Links, type PageContent } from '../layout.ts'
 import { pager } from '../pager.ts'
+import { withTerms } from '../prose.ts'
 import { numberText } from '../view-table.ts'
 import { topicCss, topicTable } from './cells.ts'
 import { oneTopic } from './topic.ts'
@@ -50,7 +51,7 @@ export function topicsView(deps: WebDeps, status: Status, links: Links, query: U
       ? markup`<p>${isFiltered ? 'No topic matches.' : 'There is no topic to show.'}</p>`
       : markup`<p class="tally">${tally}</p>
 <section class="card">${topicTable('Topics, the affected ones first', rows, links.root)}${pager(page, query)}</section>
-<p class="quiet">Writes are those with acks=all. The rate is that of the last minute, and the size that of all replicas together.</p>`
+<p class="quiet">${withTerms('Writes are those with acks=all, which fail while a partition is under min ISR.', links)} The rate is that of the last minute, and the size that of all replicas together.</p>`
   const body = markup`<h1 class="name">${title}</h1>
 ${isFiltered && markup`<p><a href="${links.root}topics">All topics</a></p>`}${gaps.map((gap) => markup`<p>${symbolOf('unknown')} ${sentence(gap)}</p>`)}${topics && list}`
   return { title, css: topicCss, body }
