@@ -1,12 +1,14 @@
 /** The header in Chromium: at no width does it cover what a link or the keyboard leads to. */
 import { describe, expect, it } from 'vitest'
+import { readManual } from '../../../src/server/manual.ts'
 import { fleetOf, playedMember } from '../../../testbed/scenes/fleet-scenes.ts'
 import { useSite } from './site.ts'
 
 const site = useSite({ reusesTab: true })
 /** A long name and the way back to the fleet make the header wrap even on a wide screen. */
 const name = 'payments.eu-central-1.production.mirror-of-the-old-data-centre'
-const fleet = fleetOf([playedMember(name, 'two-crashes')])
+const manual = readManual(new URL('../../../docs/', import.meta.url))
+const fleet = fleetOf([playedMember(name, 'two-crashes')], manual)
 
 /** Runs in the browser. The pixels of the element that are above the window or below the header. */
 function coveredPixels(element: Element): number {
@@ -19,7 +21,7 @@ describe.each([390, 768, 960, 1_200, 1_280])('at %i px', (width) => {
 
   it.each(['runbook#kafkapartitionsleaderless', '?refresh=off#timeline'])('%s is in sight', async (path) => {
     const { page } = await site.open(fleet, `clusters/${name}/${path}`, options)
-    await expect.poll(() => page.evaluate('scrollY')).toBeGreaterThan(0)
+    expect(await page.evaluate('scrollY')).toBeGreaterThan(0)
     expect(await page.locator(':target').evaluate(coveredPixels)).toBe(0)
   })
 

@@ -91,7 +91,7 @@ describe('consumer groups', () => {
     }
     const since = new Date(healthy().now.wall - 230_000).toISOString().slice(11, 19)
     expect(pageOf(230_000)).toContain(`The offset in orders-0 has not moved since ${since} UTC or earlier.`)
-    expect(pageOf(230_000)).toContain('for at least 3 min')
+    expect(pageOf(230_000)).toMatch(/for at least (<.*?>)?3 min/)
     expect(pageOf(5_000)).not.toContain('has not moved')
   })
 
