@@ -149,7 +149,7 @@ async function reviewed(
 }
 
 const quorumRemedy =
-  'It reads topic configs only after ZooKeeper has shown a quorum, so set --zookeeper.server. If this host cannot reach ZooKeeper and you know that it has a quorum, add --assume-quorum for this one run.'
+  'Topic configs are read only after ZooKeeper has shown a quorum, so set --zookeeper.server. If this host cannot reach ZooKeeper and you know that it has a quorum, add --assume-quorum for this one run.'
 
 /** Whether topic configs were not read only because ZooKeeper is out of reach, as opposed to known to be failing. */
 const needsProofOfQuorum = ({ state, hasSparedBrokers }: CheckObservation): boolean =>

@@ -486,7 +486,7 @@ describe('--write-plan', () => {
 
   it('is not OK if it could not test the quorum, and names the flag with which it writes the plan', async () => {
     const flag = `--write-plan=${join(directory, 'fix.json')}`
-    const { server, brokers } = await fakeCluster({ ...fragile, zookeeper: 'gone' })
+    const { server, brokers } = await fakeCluster({ topics: [topic('pair', [1, 2])], zookeeper: 'gone' })
     for (const broker of brokers) {
       const { configOf } = broker
       broker.configOf = (resource) => (resource.type === topicResource ? configOf(resource) : { values: {} })

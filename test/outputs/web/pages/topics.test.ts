@@ -344,7 +344,7 @@ it('an unknown group is not found, and has links to the nearest names', async ()
 it.each(['/topics', '/topics?topic=orders'])("%s links Kafka's terms to headings of the glossary", async (path) => {
   const terms = [...(await html(outage, path)).matchAll(/href="\.\/docs\/reference\/glossary\.md#([^"]+)"/g)]
   const anchors = new Set(terms.map(([, anchor]) => anchor))
-  expect(anchors).toEqual(new Set(['acksall', 'min-isr']))
+  expect(anchors).toEqual(new Set(['acksall', 'min-isr', ...(path === '/topics' ? [] : ['isr'])]))
   const glossary = await html(outage, '/docs/reference/glossary.md')
   for (const anchor of anchors) expect(glossary).toContain(`id="${anchor}"`)
   expect(await html({ ...outage, runbook: undefined }, path)).not.toContain('glossary')

@@ -37,7 +37,7 @@ export function oneTopic(deps: WebDeps, status: Status, links: Links, query: URL
   if ('nearest' in topic) return { title, css: topicCss, body: frame(unknownCard(topic, root)), httpStatus: 404 }
   const cards = [
     answerCard(topic, status, links),
-    partitionsCard(topic, query),
+    partitionsCard(topic, links, query),
     groupsCard(topic, root, query),
     risksCard(topic, links),
     incidentsCard(topic, root),
@@ -82,7 +82,7 @@ function answerCard(topic: TopicJson, status: Status, links: Links): Html {
 ${findings}${notChecked.map((text) => markup`<p class="quiet">${sentence(text)}</p>`)}${ofCluster}</section>\n`
 }
 
-function partitionsCard(topic: TopicJson, query: URLSearchParams): Html {
+function partitionsCard(topic: TopicJson, links: Links, query: URLSearchParams): Html {
   const { partitions, partitionCount, affected, isMetadataCurrent, time } = topic
   const stateCell = ({ state, since, mayBeOlder }: PartitionStatus): HtmlValue => [
     partitionLabel(state),
@@ -108,7 +108,8 @@ function partitionsCard(topic: TopicJson, query: URLSearchParams): Html {
     pager(pagingOf(partitionCount, partitionsPerPage, query.get('page')), query, { anchor: 'partitions' }),
   ]
   const title = affected.length > 0 ? 'Partitions, the affected ones first' : 'Partitions'
-  return card('partitions', title, body, replicaLegend(partitions.flatMap(({ replicas }) => replicas)))
+  const legend = replicaLegend(partitions.flatMap(({ replicas }) => replicas))
+  return card('partitions', title, body, [legend, ' · ', withTerms('ISR: in-sync replicas', links)])
 }
 
 function groupsCard({ groups, groupCount = 0, groupGaps }: TopicJson, root: string, query: URLSearchParams): Html {
