@@ -1,5 +1,6 @@
-/** The exporter's own logger: pino, writing logfmt or JSON lines to stderr synchronously. */
-import { pino, type DestinationStream, type Logger } from 'pino'
+/** The exporter's own logger: pino, writing logfmt or JSON lines to stderr. */
+import { pino, type Logger } from 'pino'
+import { stderrWriter } from './stderr.ts'
 
 export type { Logger } from 'pino'
 
@@ -9,27 +10,17 @@ interface LogOptions {
 }
 
 export function createLogger({ level, format }: LogOptions): Logger {
-  const stderr = pino.destination({ fd: 2, sync: true })
-  // Write errors are ignored, so that the exporter keeps running if the reader of stderr exits.
-  let isTerminalClosed = false
-  stderr.on('error', ({ code }: NodeJS.ErrnoException) => {
-    // Stop writing after the terminal closes. Otherwise pino would buffer every later line in memory.
-    if (code === 'EIO') isTerminalClosed = true
-  })
-  const stream: DestinationStream = {
-    write(line) {
-      if (!isTerminalClosed) stderr.write(format === 'json' ? line : logfmt(line))
-    },
-  }
-  return pino(
+  const write = stderrWriter((lines) => logger.error({ lines }, 'log lines were dropped, because stderr was blocked'))
+  const logger: Logger = pino(
     {
       level,
       base: null,
       timestamp: () => `,"time":"${new Date().toISOString()}"`,
       formatters: { level: (label) => ({ level: label }) },
     },
-    stream,
+    { write: (line) => write(format === 'json' ? line : logfmt(line)) },
   )
+  return logger
 }
 
 /** Converts pino's JSON line to key=value pairs, quoted where necessary. Exported for tests. */
