@@ -143,6 +143,8 @@ export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> 
   readonly logger: Logger
   readonly build: BuildInfo
   readonly disk?: DiskSlots | undefined
+  /** Simulations and replays take no lock, because they abandon a cluster to imitate a crash. */
+  readonly locksStateFile?: boolean
   /** The turns of all clusters of the process. */
   readonly sharedTurns?: SharedTurns | undefined
   readonly podReader?: PodReader | undefined
@@ -224,7 +226,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   const stateFile =
     config.stateFile === undefined
       ? undefined
-      : new StateFile(config.stateFile, sections, { clock, clusterId, warn, disk })
+      : new StateFile(config.stateFile, sections, { clock, clusterId, warn, disk, takesLock: deps.locksStateFile })
   if (stateFile !== undefined) saveLossesAtOnce(store, stateFile)
   const journal = new Journal()
   const changes = new ChangeLog()

@@ -158,6 +158,7 @@ class FleetMember {
       const cluster = createCluster(this.#config, {
         ...shared,
         logger,
+        locksStateFile: true,
         onOtherCluster: (ids) => void this.#inOrder(() => this.#replace(cluster, ids)),
       })
       return cluster

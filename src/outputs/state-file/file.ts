@@ -13,6 +13,7 @@ import { deadline } from '../../collect/net/deadline.ts'
 import { DiskSlots } from '../../collect/net/disk-slots.ts'
 import { readState, stateVersion as version, TooLargeForHeap, type RowReader } from './file-reader.ts'
 import { JsonText, KeptParts } from './kept-parts.ts'
+import { StateFileLock } from './lock.ts'
 import { removeStaleTemporaryFiles, temporaryPath } from './temp-files.ts'
 
 /**
@@ -53,6 +54,8 @@ export interface StateFileDeps {
    * threads of the process.
    */
   readonly disk?: DiskSlots | undefined
+  /** Whether to lock the file against other exporters. */
+  readonly takesLock?: boolean | undefined
 }
 
 const minWriteIntervalMs = 2_000
@@ -70,10 +73,12 @@ const diskTimeoutMs = 3_000
 /** A write that takes longer than this is reported as a problem, although it may still succeed. */
 const maxWriteMs = 30_000
 const noResponse = 'the disk does not respond'
+const inUse = 'another exporter is using it'
 /** The maximum length of an error message. The message is shown on the status page, and may quote the file. */
 const maxCauseLength = 300
 
 const fixes = {
+  inUse: 'give each exporter its own --state.file, or stop the other exporter',
   unusable: 'delete it, or set another --state.file, and restart the exporter',
   tooLarge: 'raise --max-old-space-size in NODE_OPTIONS, or delete the file, and restart the exporter',
   notWritable: "check that its directory exists, has free space and is writable for the exporter's user",
@@ -86,6 +91,7 @@ export class StateFile {
   readonly #deps: StateFileDeps
   readonly #temporaryPath: string
   readonly #disk: DiskSlots
+  readonly #lock: StateFileLock | undefined
   /** The cluster id that was read from the file. It is replaced once a broker reports the cluster id. */
   #clusterId: string | undefined
   #isConfirmed = false
@@ -104,6 +110,7 @@ export class StateFile {
     this.#deps = deps
     this.#temporaryPath = temporaryPath(path)
     this.#disk = deps.disk ?? new DiskSlots(1)
+    this.#lock = deps.takesLock === true ? new StateFileLock(path, deps.clock) : undefined
   }
 
   /** Whether the state is being saved, so that it would survive a restart. */
@@ -128,7 +135,6 @@ export class StateFile {
       return
     }
     const rowReaders = new Map(this.#sections.flatMap((section) => Object.entries(section.rowReaders?.() ?? {})))
-    const cleanUp = deadline(removeStaleTemporaryFiles(this.#path), diskTimeoutMs)
     try {
       const { maxHeapBytes } = this.#deps
       const found = await readState(this.#path, { rowReaders, timeoutMs: diskTimeoutMs, maxHeapBytes })
@@ -143,7 +149,21 @@ export class StateFile {
     } catch (error) {
       this.#leaveAlone(problemOf(error), error instanceof TooLargeForHeap ? fixes.tooLarge : fixes.unusable)
     }
-    await cleanUp
+    if (this.#mayWrite && !this.#isLeftAlone)
+      await deadline(
+        this.#disk.run(() => this.#takeOwnership(), 'first'),
+        diskTimeoutMs,
+      )
+  }
+
+  async #takeOwnership(): Promise<void> {
+    if ((await this.#lock?.acquire()) === false) this.#report(inUse, fixes.inUse)
+    else await removeStaleTemporaryFiles(this.#path)
+  }
+
+  async #releaseLock(): Promise<void> {
+    const lock = this.#lock
+    if (lock !== undefined) await this.#disk.run(() => lock.release())
   }
 
   #keepUnknown(found: Parts, writtenAt: number): void {
@@ -177,7 +197,10 @@ export class StateFile {
   }
 
   async close(): Promise<void> {
-    await deadline(this.#saveAfterWrite(true), diskTimeoutMs)
+    await deadline(
+      this.#saveAfterWrite(true).then(() => this.#releaseLock()),
+      diskTimeoutMs,
+    )
     if (!this.#kept.isEmpty) this.#mayWrite = false
     this.#kept.release()
   }
@@ -209,8 +232,10 @@ export class StateFile {
   #checkCluster(): void {
     const reported = this.#deps.clusterId()
     if (reported === undefined) return
-    if (!this.#isConfirmed && this.#clusterId !== undefined && this.#clusterId !== reported)
+    if (!this.#isConfirmed && this.#clusterId !== undefined && this.#clusterId !== reported) {
       this.#leaveAlone(otherCluster(this.#clusterId, reported))
+      void this.#releaseLock()
+    }
     this.#isConfirmed = true
     this.#clusterId = reported
   }
@@ -231,13 +256,14 @@ export class StateFile {
       .run(() => this.#write(parts))
       .then((problem) => {
         this.#writing = undefined
-        this.#report(problem)
+        this.#report(problem, problem === inUse ? fixes.inUse : fixes.notWritable)
       })
     await this.#writing
   }
 
   /** Resolves with the cause if the write fails, else with undefined. */
   async #write(parts: Parts): Promise<string | undefined> {
+    if ((await this.#lock?.acquire()) === false) return inUse
     try {
       await replaceFile(this.#path, this.#inSlices(textOf(parts)), { neighbour: this.#temporaryPath, flush: true })
       return undefined
@@ -256,7 +282,11 @@ export class StateFile {
       return
     }
     if (this.#problem === undefined)
-      this.#deps.warn('the state file cannot be written: changes are not saved', { file: this.#path, problem })
+      this.#deps.warn('the state file cannot be written: changes are not saved', {
+        file: this.#path,
+        problem,
+        todo: fix,
+      })
     this.#writtenChanges = []
     this.#problem = { kind: 'not_writable', file: this.#path, cause: problem, fix }
   }
