@@ -55,7 +55,7 @@ export const judgeConfigRisks = memoize(
           allowsUncleanElection: configs?.topics.get(topic.name)?.uncleanElection === true,
           lacksCompaction:
             mustBeCompacted(topic.name, service.hasServerProperties) &&
-            isUncompactedOrExpiring(configs?.topics.get(topic.name)),
+            isUncompactedOrExpiring(configs?.topics.get(topic.name), topic.name),
           hasPartitionInOneRack:
             cluster.racks > 1 && !service.placements.has(topic.name) && hasPartitionInOneRack(partitions, topic, racks),
         })
