@@ -20,6 +20,7 @@ import { Reloader, watchIntervalMs, type Applied, type ReloaderDeps } from './se
 import { Renewal, renewalIntervalMs } from './server/reload/renewal.ts'
 import { applicable, clustersOf } from './server/reload/restart-only.ts'
 import { portRules, rolesText, type AccessPolicy, type WebhookAccess } from './outputs/web/http/access.ts'
+import { isBehindProxy } from './outputs/web/http/local-client.ts'
 import { passwordCheckOf, serverTlsOf } from './server/web-access.ts'
 import { readManual } from './server/manual.ts'
 import { createWebPort, type WebPort } from './server/web-port.ts'
@@ -287,6 +288,7 @@ function accessOf(started: Config, newest: Config): AccessPolicy {
     token: newest.web.token,
     checksPasswords: web.users !== undefined,
     verifiesCertificates: verifiesClients(web),
+    trustsLoopback: trustsLoopback(started, newest),
     webhook: evictions && webhookAccessOf(started, newest),
   }
 }
@@ -297,5 +299,11 @@ function webhookAccessOf(started: Config, newest: Config): WebhookAccess {
     token: (newest.evictions ?? started.evictions)?.token,
     verifiesCertificates: started.evictions?.tls.ca !== undefined,
     allowsRemoteChanges: newest.web.roles.allowsRemoteChanges,
+    trustsLoopback: trustsLoopback(started, newest),
   }
+}
+
+function trustsLoopback({ web }: Config, newest: Config): boolean {
+  const hasCredentials = newest.web.token !== undefined || web.users !== undefined || verifiesClients(web)
+  return !hasCredentials && !isBehindProxy({ ...web, isTls: web.tls !== undefined, port: web.listen.port })
 }

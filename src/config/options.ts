@@ -253,12 +253,12 @@ export const OPTIONS = {
   'web.telemetry-path': web(text('PATH', checkTelemetryPath), 'Path of the metrics.', '/metrics'),
   'web.external-url': web(
     text('URL', checkExternalUrl),
-    'URL of the exporter in the links of alerts. Default: its host name and port.',
+    'URL of the exporter in the links of alerts. With another scheme or port than the listener, local clients need credentials to take turns. Default: its host name and port.',
   ),
   'web.config.file': web(text('FILE'), "TLS and basic auth in exporter-toolkit's format."),
   'web.token-file': web(
     text('FILE'),
-    'File with a token that lets a client on another host take and release turns, run failover tests and reload.',
+    'File with a token that lets a client take and release turns, run failover tests and reload. Local clients then need it too.',
   ),
   'web.allow-remote-changes': web(
     toggle(),

@@ -4,6 +4,7 @@ import { parseArgs, type ParseArgsConfig } from 'node:util'
 import { readSecretText, readSmallFile, readText } from '../../config/input/read-file.ts'
 import { isInvalid, showName } from '../../config/values/invalid.ts'
 import { httpText } from '../../collect/net/http-text.ts'
+import { isLoopback } from '../../model/helpers/host.ts'
 import { startedAs } from '../../model/helpers/program.ts'
 
 export const defaultUrl = `http://localhost:${startedAs().port}`
@@ -14,7 +15,8 @@ export const connectionHelp = `  --cluster=NAME       The cluster, if the export
                        as its kafka_cluster label.
   --timeout=8          Request timeout in seconds.
   --token-file=FILE    File with the token of the exporter's --web.token-file [or set EXPORTER_TOKEN]. To take or
-                       release a turn from another host, you need this token, a password or a certificate.
+                       release a turn, you may need this token, a password or a certificate. Default for an exporter
+                       on this host: the file in KAFKA_HA_WEB_TOKEN_FILE.
   --username=NAME      User for basic authentication [EXPORTER_USERNAME].
   --password-file=FILE File with the password on its first line [or set EXPORTER_PASSWORD]. There is no password
                        flag, because other users can see flags in the process list.
@@ -64,6 +66,8 @@ export interface ClientOptions {
   readonly timeoutMs: number
   readonly headers: Readonly<Record<string, string>>
   readonly tls: RequestOptions
+  /** The Authorization header for an exporter on this host, if `headers` has none. */
+  readonly localAuthorization?: string | undefined
 }
 
 type Flags = ReturnType<typeof parseCommandFlags<{ help: { type: 'boolean' } }>>['values']
@@ -94,6 +98,7 @@ export function connectionOf(values: Flags, env: Readonly<Record<string, string 
     cluster,
     timeoutMs: seconds * 1_000,
     headers: { Accept: 'application/json', ...(authorization !== undefined && { Authorization: authorization }) },
+    localAuthorization: localAuthorizationOf(env),
     tls: {
       rejectUnauthorized: values['insecure-skip-verify'] !== true,
       ...(ca !== undefined && { ca: fileText('ca-file', ca) }),
@@ -111,11 +116,8 @@ function authorizationOf(values: Flags, env: Readonly<Record<string, string | un
   }
   // An empty variable counts as unset, and a flag has precedence over a variable.
   const isInVariable = env['EXPORTER_TOKEN'] !== '' && values.username === undefined
-  const token = (firstLineOf('token-file') ?? (isInVariable ? env['EXPORTER_TOKEN'] : undefined))?.trim()
-  if (token !== undefined) {
-    if (!/^[!-~]+$/.test(token)) throw new Error('the token must be one word of ASCII characters')
-    return `Bearer ${token}`
-  }
+  const token = firstLineOf('token-file') ?? (isInVariable ? env['EXPORTER_TOKEN'] : undefined)
+  if (token !== undefined) return bearerOf(token)
   const username = values.username ?? env['EXPORTER_USERNAME']
   const password = firstLineOf('password-file') ?? env['EXPORTER_PASSWORD']
   if ((username === undefined) !== (password === undefined)) {
@@ -124,6 +126,24 @@ function authorizationOf(values: Flags, env: Readonly<Record<string, string | un
     )
   }
   return username === undefined ? undefined : `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`
+}
+
+/**
+ * The token of the exporter in whose environment the command runs, as with `kubectl exec`. An unusable file is no
+ * error, because most commands need no token.
+ */
+function localAuthorizationOf(env: Readonly<Record<string, string | undefined>>): string | undefined {
+  const path = env['KAFKA_HA_WEB_TOKEN_FILE']
+  try {
+    return path ? bearerOf(fileText('token-file', path, readSecretText)) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function bearerOf(token: string): string {
+  if (!/^[!-~]+$/.test(token.trim())) throw new Error('the token must be one word of ASCII characters')
+  return `Bearer ${token.trim()}`
 }
 
 /** Accepts the exporter's base URL, or the URL of its metrics or status JSON. A reverse proxy's path prefix is kept. */
@@ -172,15 +192,19 @@ function isPermanent(error: unknown): boolean {
  */
 export async function requestExporter(
   url: URL,
-  { timeoutMs, headers, tls }: ClientOptions,
+  { timeoutMs, headers, tls, localAuthorization }: ClientOptions,
   method: 'GET' | 'POST' | 'DELETE' = 'GET',
   isAnswer: (status: number) => boolean = (status) => status === 200,
 ): Promise<string> {
   const signal = AbortSignal.timeout(timeoutMs)
+  const isLocal = isLoopback(url.hostname.replace(/^\[(.*)\]$/, '$1'))
   try {
     const answer = await httpText(url, {
       method,
-      headers,
+      headers: {
+        ...(isLocal && localAuthorization !== undefined && { Authorization: localAuthorization }),
+        ...headers,
+      },
       tls,
       maxBytes: maxResponseBytes,
       signal,

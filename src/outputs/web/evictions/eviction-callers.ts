@@ -33,7 +33,7 @@ const refusals = {
     code: 403,
     reason: 'Forbidden',
     message:
-      "Refused: without credentials, kafka-ha-exporter takes turns only for its own host. Set --evictions.token-file, and append that token to the webhook's path.",
+      "Refused: kafka-ha-exporter takes no turn for this client without credentials. Set --evictions.token-file, and append that token to the webhook's path.",
   },
 } as const
 
@@ -61,7 +61,7 @@ function refusalOf(request: IncomingMessage, token: string | undefined, access: 
   if (access.verifiesCertificates && verifiedCertificate(request) === undefined) return 'certificate'
   if (access.token !== undefined) return isToken(token, access.token) ? undefined : 'token'
   if (access.verifiesCertificates || access.allowsRemoteChanges) return undefined
-  return whyNotLocal(request) === undefined ? undefined : 'remote'
+  return access.trustsLoopback && whyNotLocal(request) === undefined ? undefined : 'remote'
 }
 
 function refusing(refusal: Refusal): RequestListener {

@@ -15,12 +15,17 @@ export interface AccessPolicy extends Roles {
   readonly token: Token | undefined
   readonly checksPasswords: boolean
   readonly verifiesCertificates: boolean
+  /**
+   * Whether a local client needs no credentials. A proxy on this host can look exactly like a local client, so this is
+   * false once credentials or the external URL show that other hosts use the exporter.
+   */
+  readonly trustsLoopback: boolean
   /** undefined without the eviction webhook. */
   readonly webhook: WebhookAccess | undefined
 }
 
-/** The credentials that the eviction webhook requires. Without any, only local clients pass, unless it is open. */
-export interface WebhookAccess extends Pick<Roles, 'allowsRemoteChanges'> {
+/** The credentials that the eviction webhook requires. Without any, only trusted local clients pass, unless it is open. */
+export interface WebhookAccess extends Pick<AccessPolicy, 'allowsRemoteChanges' | 'trustsLoopback'> {
   readonly token: Token | undefined
   readonly verifiesCertificates: boolean
 }
@@ -35,12 +40,16 @@ export function whyForbidden(request: IncomingMessage, access: AccessPolicy | un
   const user = access.checksPasswords ? userOf(request.headers.authorization) : undefined
   const certificate = access.verifiesCertificates ? verifiedCertificate(request) : undefined
   if (access.admins === undefined) {
-    const isAllowed = user !== undefined || certificate !== undefined || access.allowsRemoteChanges
-    const why = isAllowed ? undefined : whyNotLocal(request)
-    if (why === undefined) return undefined
+    if (user !== undefined || certificate !== undefined || access.allowsRemoteChanges) return undefined
     if (access.token !== undefined && bearerTokenOf(request) !== undefined)
       return "the token is not the one in the exporter's --web.token-file."
-    return `without credentials, only the exporter's own host may ${changes}, and this request ${why}. ${remedy(access)}`
+    if (!access.trustsLoopback)
+      return `a client needs credentials to ${changes}, also on the exporter's own host. ${remedy(access)}`
+    const why = whyNotLocal(request)
+    return (
+      why &&
+      `without credentials, only the exporter's own host may ${changes}, and this request ${why}. ${remedy(access)}`
+    )
   }
   const names = [
     ...(user === undefined ? [] : [`user:${user}`]),
@@ -55,10 +64,12 @@ export function hasToken(request: IncomingMessage, access: AccessPolicy | undefi
   return isToken(bearerTokenOf(request), access?.token)
 }
 
-function remedy({ token, verifiesCertificates }: AccessPolicy): string {
+function remedy({ token, verifiesCertificates, trustsLoopback }: AccessPolicy): string {
   if (token !== undefined)
     return "Pass the token of the exporter's --web.token-file with --token-file or EXPORTER_TOKEN, or send it as a bearer token."
   if (verifiesCertificates) return 'Pass a client certificate with --cert-file and --key-file.'
+  if (!trustsLoopback)
+    return 'The scheme or port of --web.external-url shows that a proxy is in front of the exporter. Start the exporter with --web.token-file=FILE, and pass that token with --token-file.'
   return 'Use localhost on that host, or start the exporter with --web.token-file=FILE and pass that token with --token-file. To allow every client, start the exporter with --web.allow-remote-changes.'
 }
 
@@ -87,16 +98,20 @@ export function rolesText(access: AccessPolicy): string {
   if (access.checksPasswords) return `Every user with a password may ${changes}. To restrict that, set --web.admin.`
   if (access.allowsRemoteChanges) return `Every client may ${changes} (--web.allow-remote-changes).`
   const withCertificate = access.verifiesCertificates ? ['clients with a verified certificate'] : []
-  return `Only ${fullList(["clients on the exporter's own host", ...withToken, ...withCertificate])} may ${changes}.`
+  const allowed = access.trustsLoopback ? ["clients on the exporter's own host"] : [...withToken, ...withCertificate]
+  if (allowed.length === 0)
+    return `No client may ${changes}, because --web.external-url shows a proxy. Set --web.token-file.`
+  return `Only ${fullList(allowed)} may ${changes}.`
 }
 
-function webhookRule({ token, verifiesCertificates, allowsRemoteChanges }: WebhookAccess): Omit<PortRule, 'port'> {
+function webhookRule(access: WebhookAccess): Omit<PortRule, 'port'> {
+  const { token, verifiesCertificates, allowsRemoteChanges, trustsLoopback } = access
   const required = [
     ...(token === undefined ? [] : ['the token of --evictions.token-file']),
     ...(verifiesCertificates ? ['a certificate from --evictions.client-ca-file'] : []),
   ]
   if (required.length > 0) return { isOpen: false, text: `Only clients with ${fullList(required)} may take turns.` }
-  return allowsRemoteChanges
-    ? { isOpen: true, text: 'Every client may take turns (--web.allow-remote-changes).' }
-    : { isOpen: false, text: "Only clients on the exporter's own host may take turns." }
+  if (allowsRemoteChanges) return { isOpen: true, text: 'Every client may take turns (--web.allow-remote-changes).' }
+  if (trustsLoopback) return { isOpen: false, text: "Only clients on the exporter's own host may take turns." }
+  return { isOpen: false, text: 'No client may take turns. Set --evictions.token-file.' }
 }

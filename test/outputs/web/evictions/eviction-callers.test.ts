@@ -11,7 +11,13 @@ const forwarded = { 'X-Forwarded-For': '192.0.2.1' }
 async function call(access: Partial<WebhookAccess>, path: string, headers: object = {}): Promise<unknown> {
   const guarded = onlyPermittedCallers(
     ({ url }, response) => response.end(JSON.stringify({ response: url })),
-    () => ({ token: undefined, verifiesCertificates: false, allowsRemoteChanges: false, ...access }),
+    () => ({
+      token: undefined,
+      verifiesCertificates: false,
+      allowsRemoteChanges: false,
+      trustsLoopback: true,
+      ...access,
+    }),
   )
   const reply = await fetch(`${await serve(guarded)}${path}`, {
     method: 'POST',
@@ -24,6 +30,10 @@ async function call(access: Partial<WebhookAccess>, path: string, headers: objec
 describe('without credentials', () => {
   it('a local client passes', async () => {
     expect(await call({}, route)).toBe(route)
+  })
+
+  it('a local client is refused if it may be a proxy', async () => {
+    expect(await call({ trustsLoopback: false }, route)).toMatchObject({ allowed: false, status: { code: 403 } })
   })
 
   it('a remote client is refused in an AdmissionReview, unless the port was opened', async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { whyNotLocal } from '../../../../src/outputs/web/http/local-client.ts'
+import { isBehindProxy, whyNotLocal } from '../../../../src/outputs/web/http/local-client.ts'
 
 function why(remoteAddress: string | undefined, headers: object = {}, httpVersion = '1.1'): string | undefined {
   const request = { socket: { remoteAddress }, headers: { host: 'localhost:10308', ...headers }, httpVersion }
@@ -41,4 +41,16 @@ it.each([
   [undefined, false],
 ])('a request to %s from loopback is local: %s', (host, isLocal) => {
   expect(why('::1', { host })).toBe(isLocal ? undefined : 'is not addressed to localhost')
+})
+
+it.each([
+  [undefined, false, 10308, false],
+  ['http://exporter-host:10308', false, 10308, false],
+  ['http://exporter-host', false, 80, false],
+  ['https://exporter-host', true, 443, false],
+  ['https://exporter-host:10308', false, 10308, true],
+  ['http://exporter-host:10308', true, 10308, true],
+  ['http://kafka-ha.example.com', false, 10308, true],
+])('the external URL %s, with TLS %s on port %i, shows a proxy: %s', (externalUrl, isTls, port, expected) => {
+  expect(isBehindProxy({ externalUrl, isTls, port })).toBe(expected)
 })

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { hashSync } from 'bcryptjs'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
-import { Forbidden, PermanentFailure, requestExporter } from '../../../../src/commands/cli/client.ts'
+import { connectionOf, Forbidden, PermanentFailure, requestExporter } from '../../../../src/commands/cli/client.ts'
 import { runFailoverTest } from '../../../../src/commands/cli/failover-test.ts'
 import { runMayStop } from '../../../../src/commands/cli/may-stop.ts'
 import { loadConfig } from '../../../../src/config/load.ts'
@@ -138,12 +138,33 @@ describe.each([false, true])('roles (fleet: %s)', (isFleet) => {
     expect(await change({ isRemote: true, token })).toEqual(admitted)
     expect(await change({ isRemote: true, token: `${token}s` })).toEqual(forbidden)
     expect(await change({ isRemote: true })).toEqual(forbidden)
-    expect(await change()).toEqual(admitted)
+    expect(await change()).toEqual(forbidden)
     expect((await send(`${base}/metrics`, 'GET', { isRemote: true })).status).toBe(200)
     await reload({ 'token-file': tokenFile(`${token}s`) })
     expect(await change({ isRemote: true, token })).toEqual(forbidden)
     expect(await change({ isRemote: true, token: `${token}s` })).toEqual(admitted)
     expect(JSON.stringify([lines, await send(`${base}/exporter`, 'GET')])).not.toContain(token)
+  })
+})
+
+describe('a local client without credentials', () => {
+  it('is refused behind a proxy, and learns what to set', async () => {
+    const { change, base } = await exporter({ 'external-url': 'https://kafka-ha.example.com' })
+    expect(await change()).toEqual(forbidden)
+    expect((await send(`${base}/api/v1/may-stop`, 'POST')).text).toMatch(/--web\.external-url.*--web\.token-file/)
+  })
+
+  it('is refused if other clients have certificates', async () => {
+    const { change } = await exporter({ config: { file: webFile(verified) } }, { scheme: 'https' })
+    expect(await change()).toEqual(forbidden)
+  })
+
+  it('is refused only while a token is configured', async () => {
+    const { change, reload } = await exporter({})
+    await reload({ 'token-file': tokenFile() })
+    expect(await change()).toEqual(forbidden)
+    await reload({})
+    expect(await change()).toEqual(admitted)
   })
 })
 
@@ -166,6 +187,21 @@ describe('a remote client', () => {
 })
 
 describe('a token', () => {
+  const ownTokenFile = `${material.ca}.token`
+  writeFileSync(ownTokenFile, `${token}\n`)
+
+  it.each([
+    ['is sent to this host', '127.0.0.1', ownTokenFile, `Bearer ${token}`],
+    // 0.0.0.0 also reaches this machine, but is not a loopback address.
+    ['is not sent to another host', '0.0.0.0', ownTokenFile, 'none'],
+    ['is left out if it cannot be read', '127.0.0.1', `${ownTokenFile}.missing`, 'none'],
+  ])("of the exporter's environment %s", async (_, host, file, expected) => {
+    const url = new URL(await serve(({ headers }, response) => response.end(headers.authorization ?? 'none')))
+    url.hostname = host
+    const options = connectionOf({ timeout: '60' }, { KAFKA_HA_WEB_TOKEN_FILE: file })
+    expect(await requestExporter(url, options)).toBe(expected)
+  })
+
   it.each(['', 'geheim', 'geheim geheim geheim'])('is refused without being shown: %j', (content) => {
     const loaded = loadConfig([`--web.token-file=${tokenFile(content)}`], {})
     const message = loaded.ok ? '' : loaded.message
@@ -184,6 +220,7 @@ describe('a token', () => {
   it.each([
     ['a file', () => [`--token-file=${tokenFile()}`], {}, 0],
     ['a variable', () => [], { EXPORTER_TOKEN: token }, 0],
+    ["the exporter's environment, as with kubectl exec", () => [], { KAFKA_HA_WEB_TOKEN_FILE: ownTokenFile }, 0],
     ['an empty variable', () => [], { EXPORTER_TOKEN: '' }, 3],
     ['a variable with a line break', () => [], { EXPORTER_TOKEN: `${token}\n${token}` }, 3],
   ])('is taken by may-stop from %s', async (_, flags, env, code) => {
@@ -269,6 +306,7 @@ describe('a command without permission', () => {
         token: undefined,
         checksPasswords: false,
         verifiesCertificates: false,
+        trustsLoopback: true,
         webhook: undefined,
       }
       return `--url=${await serve(routes(depsWith({ mayStop: () => reply, takeTurn, access: () => access })))}`
@@ -325,7 +363,7 @@ describe('--evictions.client-ca-file', () => {
       tls: { ...pem(server), ca, clientAuth: 'request' },
       handler: onlyPermittedCallers(
         (_, response) => response.end('served'),
-        () => ({ token: undefined, verifiesCertificates: true, allowsRemoteChanges: false }),
+        () => ({ token: undefined, verifiesCertificates: true, allowsRemoteChanges: false, trustsLoopback: true }),
       ),
       onError: () => undefined,
     })
