@@ -9,9 +9,9 @@ const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|:\d{4,5}\b|\+?\b${am
 
 /**
  * Matches a command in backticks, as `code` in advice/sentences.ts writes it. Backticks inside a word, as in a group's
- * name, are plain text.
+ * name, are plain text, and so are those around something that does not begin like a program's name.
  */
-const command = /(?<=^|[ (])`([^` ]+ [^`]+)`(?=$|[ .,:;)])/
+const command = /(?<=^|[ (])`([\w./][^` ]+ [^`]*[^` ])`(?=$|[ .,:;)])/
 
 /** `renderText` renders what is outside the commands. */
 export function sentence(text: string, renderText = keptTogether): HtmlValue {

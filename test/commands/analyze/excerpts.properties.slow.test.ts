@@ -15,6 +15,8 @@ const recordings = ['2.6.0', '3.9.1', '4.1.1'].flatMap((version) =>
 )
 const { directoryWith } = scratch('excerpts')
 
+const linesOf = (path: string): string[] => gunzipSync(readFileSync(path)).toString().trimEnd().split('\n')
+
 /** Each cut gets a log's lines, and the index of one of them. */
 const cuts: Readonly<Record<string, (lines: readonly string[], at: number) => readonly string[]>> = {
   'all of it': (lines) => lines,
@@ -90,10 +92,7 @@ it.each(recordings)('excerpts of %s claim nothing that the whole logs contradict
   const random = seeded(seed)
   const contradicted: string[] = []
   for (const name of readdirSync(directory).filter((file) => file.endsWith('.log.gz'))) {
-    const lines = gunzipSync(readFileSync(join(directory, name)))
-      .toString()
-      .trimEnd()
-      .split('\n')
+    const lines = linesOf(join(directory, name))
     for (const [cutName, cut] of Object.entries(cuts)) {
       for (let run = 0; run < numRuns; run++) {
         const at = Math.floor(random() * lines.length)
@@ -108,4 +107,17 @@ it.each(recordings)('excerpts of %s claim nothing that the whole logs contradict
     }
   }
   expect(contradicted).toEqual([])
+})
+
+it.each([
+  ['2.6.0/B', 'kafka3', 653, Infinity],
+  ['2.6.0/D', 'zk2', 52, Infinity],
+  ['3.9.1/C', 'zk3', 69, 20],
+  ['4.1.1/A', 'kafka2', 1269, Infinity],
+  ['4.1.1/H', 'kafka1', 1874, Infinity],
+])('%s: %s from line %d claims nothing that the whole logs contradict', async (recording, server, at, length) => {
+  const truths = claimsOf(await analyzeFiles(join(root, recording)))
+  const excerpt = linesOf(join(root, recording, `${server}.log.gz`)).slice(at, at + length)
+  const report = await analyzeFiles(directoryWith({ 'pasted.log': `${excerpt.join('\n')}\n` }))
+  expect(claimsOf(report).filter((claim) => !isSupported(claim, truths))).toEqual([])
 })

@@ -6,7 +6,7 @@ import { isCleanStop, type ExplainedOutage } from './causes.ts'
 import { earlyFetchOf, type EarlyFetch } from './early-fetch.ts'
 import type { LoggedLeadership } from './leadership.ts'
 import type { ObservationKind } from './observations.ts'
-import { openEnd, sameEventMs } from './timing.ts'
+import { followMs, openEnd, sameEventMs } from './timing.ts'
 import type { ProofLine, TotalOutage } from './types.ts'
 
 /** A period in which a broker served no clients. Its times are `openEnd` if the logs end first. */
@@ -110,7 +110,7 @@ export function brokerDowntimeOf(outages: readonly ExplainedOutage[], context: C
       const loggedRemoval = removalOf(outage)
       const assumedRemoval = hasAllLogs ? until : Math.max(from, Math.min(earliestFrom + maxSessionTimeoutMs, endsAt))
       // After a controlled shutdown, no partition waits for the broker.
-      const isAwaited = !hasHandedOver && !isCleanStop(outage.cause)
+      const isAwaited = !hasHandedOver && !isCleanStop(outage.cause) && (hasAllLogs || !wasAlreadyCutOff(outage))
       const removedAt = Math.min(loggedRemoval ?? assumedRemoval, isAwaited ? openEnd : from, until)
       return {
         id,
@@ -139,6 +139,10 @@ export function brokerDowntimeOf(outages: readonly ExplainedOutage[], context: C
  * broker after this time.
  */
 const maxSessionTimeoutMs = 18_000
+
+/** Whether the broker's log begins with its connection errors. The cluster may have failed over long before them. */
+const wasAlreadyCutOff = ({ ownLog, connectionErrors: [first] }: ExplainedOutage): boolean =>
+  ownLog !== undefined && first !== undefined && first.at - ownLog.firstAt < followMs
 
 /** The lines in which a broker that was asked to stop goes on to close its listeners. */
 const handoverEnds: ReadonlySet<string> = new Set([

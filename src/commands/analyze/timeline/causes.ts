@@ -223,7 +223,7 @@ const socketsClosed: Rule = (outage) => {
   const because = [reason('its connections closed immediately, as they do when a process exits', closed)]
   const expired = ofKind(outage, 'expired', 'fenced')
   if (expired.length > 0) because.push(reason('its session expired without a controlled shutdown', expired))
-  const detail = outage.observations.every(isElectionClose)
+  const detail = ofKind(outage, 'disconnected', 'timeout', 'unreachable', 'refused').every(isElectionClose)
     ? 'may have exited (an election connection closed)'
     : undefined
   return { how: isServer ? 'ended' : 'crash', because, detail }
@@ -243,6 +243,16 @@ const refusedConnections: Rule = (outage) => {
   // Say only that the server was down, and not that it exited: it may not have been started yet.
   const detail = 'was down (connection refused)'
   return { how: outage.process.role === 'zookeeper' ? 'ended' : 'unknown', because, detail }
+}
+
+/** A server that has not been started yet is unreachable too, and an excerpt may lack the exception that says why. */
+const failedElectionConnections: Rule = (outage) => {
+  const failed = ofKind(outage, 'disconnected', 'unreachable')
+  const isOfElection = (each: Observation): boolean =>
+    isElectionClose(each) || each.event.event === 'zk_peer_unreachable'
+  if (failed.length === 0 || !failed.every(isOfElection)) return undefined
+  const because = [reason('connections to its election port failed', failed)]
+  return { how: 'unknown', because, detail: 'may have been down (an election connection failed)' }
 }
 
 const droppedWithoutShutdown: Rule = (outage) => {
@@ -266,5 +276,6 @@ const rules: readonly Rule[] = [
   socketsClosed,
   timedOut,
   refusedConnections,
+  failedElectionConnections,
   droppedWithoutShutdown,
 ]
