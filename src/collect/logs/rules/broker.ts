@@ -238,6 +238,34 @@ const groups: RuleTable = {
   ]),
 }
 
+/** The authorizer's line for a refused request, up to the resource's type. It goes to kafka-authorizer.log. */
+const denied = 'Principal = … is Denied <:[Oo]peration = \\w{1,30}> from host = <address> on resource = '
+
+/** Refusals of a consumer. A refused consumer keeps trying, so its lines are merged for a minute. */
+const consumers: RuleTable = {
+  kafka_group_denied: session.info(
+    'A client was denied access to a consumer group.',
+    [
+      `${denied}Group:LITERAL:<name:.{1,255}> for request = <:FindCoordinator|\\w{0,20}(?:JoinGroup|SyncGroup|Heartbeat|OffsetCommit)>`,
+    ],
+    { by: ['name'], withinMs: 60_000 },
+  ),
+  kafka_topic_read_denied: session.info(
+    'A client was not allowed to fetch from a topic, or to commit its offsets there.',
+    [`${denied}Topic:LITERAL:<name> for request = <:(?:Share)?Fetch|(?:Txn)?OffsetCommit> `],
+    { by: ['name', 'address'], withinMs: 60_000 },
+  ),
+  kafka_member_fenced: session.info(
+    'The group coordinator refused a static member, because another member has its group.instance.id.',
+    [
+      'given member.id … is identified as a known static member <name:[^ ,]{1,255}>, but not matching ',
+      '[Group…] Request memberId=… for static member with groupInstanceId=<name> is fenced by ',
+      '[Group…] [GroupId …] Static member … with instance id <name> <:cannot join the group because|is fenced by> ',
+    ],
+    { by: ['name'], withinMs: 60_000 },
+  ),
+}
+
 /** Startup and shutdown of a broker. */
 const processes: RuleTable = {
   kafka_version: lifecycle.info('A starting process logged its Kafka version.', [
@@ -392,6 +420,7 @@ export const brokerRules = {
   ...disks,
   ...background,
   ...groups,
+  ...consumers,
   ...processes,
   ...connections,
   ...registrations,
