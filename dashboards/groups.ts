@@ -57,7 +57,7 @@ function verdicts(): readonly AnyPanel[] {
         ...small,
         title: 'Blocked groups, all teams',
         description:
-          'Groups that Kafka holds up: they cannot commit, or they read a partition that takes no writes. A consumer that hangs for its own reasons is not counted; the table below has its diagnosis.',
+          'Groups that Kafka holds up: they cannot commit, or they read a partition that is offline or stalled. The table below also has the groups that are behind for other reasons.',
         queries: [[blocked, '']],
       },
       { colours: noneIsGood },
@@ -100,7 +100,7 @@ function diagnoses(): AnyPanel {
     height: 10,
     title: 'Diagnoses, the worst first',
     description:
-      "The exporter's page /groups has the evidence and the next step. Cause: whether Kafka, the consuming application or a producer needs attention. Lag: age of the oldest unconsumed record. Limit: the strictest one among the group's topics. Skipped: all records that the exporter has seen the group skip.",
+      "The exporter's page /groups has the evidence and the next step. Cause: Kafka or a producer, if the exporter has evidence for that. An empty cause clears neither of them. Lag: age of the oldest unconsumed record. Limit: the strictest one among the group's topics. Skipped: all records that the exporter has seen the group skip.",
     emptyText: 'No group is known',
     labels: {
       consumergroup: { title: 'Group' },

@@ -205,7 +205,7 @@ function clusterTiles(): readonly AnyPanel[] {
         ...small,
         title: 'Blocked groups',
         description:
-          'Consumer groups that Kafka holds up: they cannot commit, or they read a partition that takes no writes.',
+          'Consumer groups that Kafka holds up: they cannot commit, or they read a partition that is offline or stalled.',
         more: 'kafka-ha-groups',
         queries: [[maxOf('kafka_ha_blocked_consumergroups'), '']],
       },

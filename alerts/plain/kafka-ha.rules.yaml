@@ -700,7 +700,7 @@ groups:
     annotations:
       summary: A consumer group has never committed in an assigned partition.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Read the consumer's log for errors, such as a record that fails.{{ end }}
       <<: *texts-of-group
 
 - name: kafka-ha-exporter

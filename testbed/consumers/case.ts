@@ -128,8 +128,8 @@ export function commitsAt(times: readonly number[], only: { partition?: number }
   return times.map((at) => [at, { do: 'commit', ...only }])
 }
 
-const HANGS_OR_WORKS = /^(?=.*(hang|stuck|stopped))(?=.*(checkpoint|batch))/
-/** What the texts about a pause in the commits must say: the consumer may hang, or may work and commit later. */
+const HANGS_OR_WORKS = /^(?=.*Read the .*log)(?=.*(hang|stuck|stopped))(?=.*(checkpoint|batch))/
+/** What the texts about a pause in the commits must say: read the consumer's log, because it may hang, or may work and commit later. */
 export const PAUSE_TEXTS = { behind: HANGS_OR_WORKS, not_committing: HANGS_OR_WORKS }
 /** What the text about a lag of one must say: a record may be failing, or the commit may be one too low. */
 export const OFF_BY_ONE_TEXTS = {

@@ -99,15 +99,24 @@ function* judgeDepartures(samples: readonly Sample[], expected: readonly string[
   }
 }
 
+const CAUSES: Readonly<Record<string, string>> = {
+  stalled: 'kafka',
+  waiting_for_kafka: 'kafka',
+  open_transaction: 'producer',
+}
+
 /**
  * Where two real states look the same from outside, such as a hang and a rare commit, the text must name both. No page
- * may offer a command that skips a record.
+ * may offer a command that skips a record. Only a diagnosis that is evidence of a cause may name one.
  */
 function* judgeAdvice({ says = {} }: Case, samples: readonly Sample[]): Generator<Finding> {
   const textOf = ({ answer }: Sample): string => `${answer?.text ?? ''} ${answer?.advice ?? ''}`
   const lacking = samples.find((sample) => says[diagnosisOf(sample)]?.test(textOf(sample)) === false)
   if (lacking !== undefined)
     yield ['silent', `the text at ${lacking.at} s lacks ${String(says[diagnosisOf(lacking)])}: ${textOf(lacking)}`]
+  const blaming = samples.find((sample) => sample.answer?.cause !== CAUSES[diagnosisOf(sample)])
+  if (blaming !== undefined)
+    yield ['wrong', `${diagnosisOf(blaming)} has the cause ${blaming.answer?.cause ?? 'none'} at ${blaming.at} s`]
   const offered = samples.find(({ offersSkip }) => offersSkip)
   if (offered !== undefined) yield ['wrong', `offers to skip a record at ${offered.at} s`]
 }

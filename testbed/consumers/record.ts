@@ -5,6 +5,7 @@ import type { GroupTruth } from './truth.ts'
 export const groupAnswer = z.object({
   id: z.string(),
   diagnosis: z.string(),
+  cause: z.string().optional(),
   level: z.string(),
   text: z.string(),
   advice: z.string(),

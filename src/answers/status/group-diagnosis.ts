@@ -2,7 +2,6 @@
 import { isPrintable, tool } from '../advice/commands.ts'
 import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { membersOf, readsTopics, type Member } from '../../model/facts/groups.ts'
-import type { LoggedError } from '../../model/facts/log-errors.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import {
   atLeastText,
@@ -27,10 +26,10 @@ import {
 import { commitsOutsideLog } from '../../engine/subjects/groups/outside-log.ts'
 import type { Position } from '../../engine/subjects/groups/skips.ts'
 import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.ts'
-import { pausedMs } from '../../engine/subjects/groups/times.ts'
+import { pausedMs, settledMs } from '../../engine/subjects/groups/times.ts'
 import { withoutAbandoned, type GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
-import { repeatedErrorQuote } from '../../engine/subjects/repeated-errors.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { loggedLineText } from './group-logs.ts'
 
 export const diagnosisLabels: Readonly<Record<DiagnosisKind, string>> = {
   stalled: 'stalled',
@@ -68,9 +67,17 @@ const topicText = (topic: string): string => truncate(topic, 60)
 const mayBeWorking = 'A job that commits at checkpoints or in large batches, or delays its records, may be working.'
 const periodicText = 'The group commits after pauses, like a batch job or a job with checkpoints.'
 const forCluster = 'Follow the steps for the cluster first. Until then, restarting the consumers does not help.'
+const forPartitions = 'For the partitions that Kafka holds up, follow the steps for the cluster.'
 
-export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
-  const { evidence, step } = kindText(diagnosis, verdict)
+/**
+ * Builds the step for a problem without a known cause. It begins with the log of the member, or else of all consumers.
+ * A broker's line about the group follows, or else the `likely` causes.
+ */
+type ReadLog = (likely: string, member?: Member) => string
+
+/** With `situation`, the step also quotes a broker's line about the group. */
+export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict, situation?: Situation): DiagnosisText {
+  const { evidence, step } = kindText(diagnosis, verdict, situation)
   const outside = commitsOutsideLog(diagnosis, verdict)
   if (outside?.side !== 'before_start') return { evidence, step }
   const { partitions } = outside
@@ -84,8 +91,12 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
  * Like `diagnosisText`, but without the remark on offsets before the log start. The remark applies to the whole topic,
  * so the text of a second diagnosis would only repeat it.
  */
-export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
-  if ('worst' in diagnosis) return partitionText(diagnosis, verdict)
+export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict, situation?: Situation): DiagnosisText {
+  const readLog: ReadLog = (likely, member) => {
+    const log = member === undefined ? "the consumers' logs" : `the log of the consumer ${memberText(member)}`
+    return `Read ${log}. ${loggedLineText(verdict, situation, likely) ?? likely}`
+  }
+  if ('worst' in diagnosis) return partitionText(diagnosis, verdict, readLog)
   switch (diagnosis.kind) {
     case 'stalled':
       return said(stallText(diagnosis.stall), forCluster)
@@ -109,24 +120,26 @@ export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): Diagnosis
     case 'not_ready':
       return said(
         'Kafka assigns no tasks to this streams group. Usually a source topic or an internal topic is missing or has the wrong number of partitions.',
-        "Check the application's log, that its source topics exist, and that it may create its internal topics.",
+        readLog('Check that the source topics exist, and that the application may create its internal topics.'),
       )
     case 'missing':
       if ((verdict.group?.members ?? 0) > 0)
         return said(
           'The group has no offsets, and no member is assigned a partition.',
-          'Check that the subscribed topics exist, and that the consumers may read them. If the consumers started before their topic was created, restart them.',
+          readLog(
+            'Check that the subscribed topics exist, and that the consumers may read them. If the consumers started before their topic was created, restart them.',
+          ),
         )
       return said(
         `Entry ${verdict.expectedBy?.entry ?? 0} of group.limits expects this group, but Kafka shows neither offsets nor working consumers of it.`,
-        'Check that the application runs with this group.id, and that no ACL hides the group from the exporter. If the group is retired, remove it from the entry.',
+        `${readLog('Check that the consumers run with this group.id and may use it, and that no ACL hides the group from the exporter.')} If the group is retired, remove it from the entry.`,
       )
     case 'unread_partitions':
-      return unreadText(diagnosis, verdict)
+      return unreadText(diagnosis, verdict, readLog)
     case 'unknown':
-      return said(unknownTexts[diagnosis.reason](verdict))
+      return said(unknownTexts[diagnosis.reason](verdict), loggedLineText(verdict, situation) && readLog(''))
     case 'rebalancing':
-      return rebalancingText(verdict)
+      return rebalancingText(verdict, readLog)
     case 'periodic':
       return said(periodicText)
     case 'no_consumers':
@@ -134,13 +147,6 @@ export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): Diagnosis
     case 'keeping_up':
       return said('')
   }
-}
-
-export function coordinatorErrorText(error: LoggedError): DiagnosisText {
-  return said(
-    `The group's coordinator has logged: ${repeatedErrorQuote(error)}.`,
-    'First check whether that error keeps the group from committing or rebalancing.',
-  )
 }
 
 const maxPositionsShown = 6
@@ -169,14 +175,14 @@ export function resetsText({ usage }: GroupVerdict, topics: readonly { readonly 
     .join(' ')
 }
 
-function rebalancingText({ usage }: GroupVerdict): DiagnosisText {
+function rebalancingText({ usage }: GroupVerdict, readLog: ReadLog): DiagnosisText {
   return said(
     `The group has been rebalancing for ${lowerBoundText(activityOf(usage).rebalancingMs)}, and has committed nothing meanwhile.`,
-    'Look for a consumer that restarts, hangs or exceeds max.poll.interval.ms.',
+    readLog('A consumer may restart, hang, exceed max.poll.interval.ms, or share its group.instance.id with another.'),
   )
 }
 
-function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): DiagnosisText {
+function partitionText(diagnosis: OfPartition, verdict: GroupVerdict, readLog: ReadLog): DiagnosisText {
   const { kind, topic, partitions, worst } = diagnosis
   const { partition, offset, waitedMs: unmovedMs } = worst.commitHistory
   const { idleMs, trend, hadMembers } = activityOf(verdict.usage)
@@ -194,12 +200,15 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
     verdict.totals.readable <= partitions
       ? ' A lag of one record can also mean that it commits the last offset instead of the next.'
       : ''
-  const check = (): string => `${consumerCheck(memberOf(diagnosis, verdict))}${offByOne}${connectorHint(verdict)}`
+  const check = (...further: readonly string[]): string => {
+    const member = memberOf(diagnosis, verdict)
+    return `${readLog([whyUnmoved(member) + offByOne, ...further].join(' '), member)}${connectorHint(verdict)}`
+  }
   switch (kind) {
     case 'waiting_for_kafka':
       return said(
-        `${names} ${partitions === 1 ? 'is offline or accepts' : 'are offline or accept'} no writes with acks=all.`,
-        forCluster,
+        `${names} ${partitions === 1 ? 'is offline, or its' : 'are offline, or their'} writes are stalled.`,
+        forPartitions,
       )
     case 'beyond_log_end':
       return said(
@@ -209,10 +218,10 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
     case 'consumers_gone':
       return said(
         `The group has no members, and records are waiting in ${names}.`,
-        `Check why its consumers have stopped, or when they run next.${connectorHint(verdict)} If the group is retired, delete it.${hadMembers ? '' : ` ${mayBeWorking}`}`,
+        `${readLog('Check why the consumers have stopped, or when they run next.')}${connectorHint(verdict)} If the group is retired, delete it.${hadMembers ? '' : ` ${mayBeWorking}`}`,
       )
     case 'rebalancing':
-      return rebalancingText(verdict)
+      return rebalancingText(verdict, readLog)
     case 'stuck':
       return said(
         partitions === 1 ? unmoved : `${unmoved} In all, ${partitions} of the topic's partitions are stuck.`,
@@ -228,10 +237,13 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
     case 'not_committing':
       return said(
         `No offset has advanced for ${lowerBoundText(idleMs)}. The oldest unread record is at offset ${offset} of ${name}.${failover}`,
-        `${check()} ${mayBeWorking}`,
+        check(mayBeWorking),
       )
     case 'too_slow':
-      return said(`${rates ?? ''} ${oldest}`, isUnmoved ? `${check()} ${speedText(verdict)}` : speedText(verdict))
+      return said(
+        `${rates ?? ''} ${oldest}`,
+        `${isUnmoved ? check() : readLog('Check whether a quota or a slow broker limits the consumers.')} If nothing holds them back, ${speedText(verdict)}`,
+      )
     case 'catching_up': {
       const { unstarted, uncommitted } = verdict.totals
       const queued =
@@ -246,13 +258,13 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
         return said(
           oldest,
           isUnmoved
-            ? `${check()} ${mayBeWorking}`
-            : 'Check whether the consumers are running, or are stuck on a record.',
+            ? check(mayBeWorking)
+            : readLog('The consumers may have stopped, be denied access, or be stuck on a record.'),
         )
       return said(
         `${oldest} The group commits, and its lag shows no trend so far.`,
         verdict.topics.some(({ isOverLimit }) => isOverLimit) && trend !== undefined
-          ? 'If the delay is by design, as in a retry topic, raise the limit. Otherwise, check whether the consumers are fast enough.'
+          ? `${readLog('Check whether the consumers are fast enough.')} If the delay is by design, as in a retry topic, raise the limit.`
           : '',
       )
     case 'periodic':
@@ -265,22 +277,22 @@ function rateText(perSecond: number): string {
 }
 
 /**
- * The advice for a group that is too slow. More consumers do not always help, because a partition has only one
+ * The end of the sentence with the advice for a group that is too slow. More consumers do not always help, because a partition has only one
  * consumer, except in a share group.
  */
 function speedText({ group, topics }: GroupVerdict): string {
-  if (group?.type === 'share') return 'Speed up the consumers, or add more.'
+  if (group?.type === 'share') return 'speed up the consumers, or add more.'
   // A group without members uses assign(). Kafka does not show how many consumers it has, and would give no partition
   // to another one.
-  if (!group?.members) return 'Speed up the consumers.'
+  if (!group?.members) return 'speed up the consumers.'
   const partitions = withoutAbandoned(topics).reduce((sum, { totals }) => sum + totals.topicPartitions, 0)
   const members = membersOf(group)
   const idle = members.filter(({ assignment = [] }) => [...assignment].every(([, numbers]) => numbers.length === 0))
   if (group.members >= partitions)
-    return 'Speed up the consumers. More of them would stay idle, because the group has one for each partition.'
+    return 'speed up the consumers. More of them would stay idle, because the group has one for each partition.'
   return idle.length > 0 && idle.length < members.length
-    ? `Speed up the consumers, or check the assignor: it leaves ${count(idle.length, 'member')} without a partition, so more consumers would not help.`
-    : 'Speed up the consumers, or add more.'
+    ? `speed up the consumers, or check the assignor: it leaves ${count(idle.length, 'member')} without a partition, so more consumers would not help.`
+    : 'speed up the consumers, or add more.'
 }
 
 /**
@@ -311,6 +323,7 @@ function noConsumersText({ group, usage, totals, topics, isRetired }: GroupVerdi
 function unreadText(
   { topic, reason, numbers }: Extract<Diagnosis, { kind: 'unread_partitions' }>,
   verdict: GroupVerdict,
+  readLog: ReadLog,
 ): DiagnosisText {
   const which = numbers.length === 0 ? '' : `partition${numbers.length === 1 ? '' : 's'} ${ranges(numbers)} of `
   const name = `${which}${topicText(topic)}`
@@ -319,12 +332,12 @@ function unreadText(
     case 'unassigned':
       return said(
         `No member is assigned ${name}, where records are waiting.`,
-        `Check whether the consumers of that topic are running.${connectorHint(verdict)}${ifDropped}`,
+        `${readLog('Check whether the consumers of that topic are running, and may read it.')}${connectorHint(verdict)}${ifDropped}`,
       )
     case 'uncommitted':
       return said(
         `Records arrive in ${name}, but the group has no committed offset there.`,
-        'Check whether a consumer misses these partitions, as with assign(), or fails on their first record. With auto.offset.reset=latest, a restart skips the waiting records.',
+        `${readLog('A consumer may miss these partitions, as with assign(), or fail on their first record.')} With auto.offset.reset=latest, a restart skips the waiting records.`,
       )
   }
 }
@@ -374,11 +387,11 @@ export function memberText({ clientId, host, instanceId }: Member): string {
 }
 
 /** A static member (KIP-345) does not leave its group when it exits, so Kafka still lists it with its partitions. */
-function consumerCheck(member: Member | undefined): string {
-  const consumer = member === undefined ? 'its consumer' : `the consumer ${memberText(member)}`
+function whyUnmoved(member: Member | undefined): string {
+  const causes = 'The consumer may be denied access, hang, or fail on a record at or after that offset.'
   return member?.instanceId === undefined
-    ? `Check whether ${consumer} hangs, or fails on a record at or after that offset.`
-    : `Check whether ${consumer} is still running: a static member that has exited keeps its partitions until its session expires. If it is running, check whether it fails on a record at or after that offset, or is blocked.`
+    ? causes
+    : `Check whether it is still running: a static member that has exited keeps its partitions until its session expires. ${causes}`
 }
 
 export function limitText({ isIgnored, maxLagMs, maxRecords }: GroupLimit): string {
@@ -397,14 +410,26 @@ function blockageText(blockage: Blockage): DiagnosisText {
   if (blockage.kind === 'stalled') return said(stallText(blockage.stall), forCluster)
   const { topic, partitions } = blockage
   const [noun, verb] = partitions.length === 1 ? ['partition', 'is'] : ['partitions', 'are']
-  return said(`Its ${noun} ${ranges(partitions)} of ${topicText(topic)} ${verb} offline.`, forCluster)
+  return said(`Its ${noun} ${ranges(partitions)} of ${topicText(topic)} ${verb} offline.`, forPartitions)
 }
 
-export function breachText({ id, limit, verdict, diagnosis, topics, blockage }: Breach): {
+/** Adds the partitions that Kafka holds up, because a consumer that waits for one partition can stop in the others. */
+function withHeldUpPartitions(text: DiagnosisText, { kind }: Diagnosis, verdict: GroupVerdict): DiagnosisText {
+  if (verdict.also?.kind !== 'waiting_for_kafka' || kind === 'stalled' || kind === 'waiting_for_kafka') return text
+  const { evidence, step } = kindText(verdict.also, verdict)
+  return said(`${text.evidence} ${evidence}`, `${text.step} ${step}`.trimStart())
+}
+
+export function breachText(
+  { id, limit, verdict, diagnosis, topics, blockage }: Breach,
+  situation: Situation,
+): {
   readonly text: string
   readonly advice: string
 } {
-  const { evidence, step } = blockage ? blockageText(blockage) : diagnosisText(diagnosis, verdict)
+  const { evidence, step } = blockage
+    ? blockageText(blockage)
+    : withHeldUpPartitions(diagnosisText(diagnosis, verdict, situation), diagnosis, verdict)
   const name = `Consumer group ${nameText(id)}`
   const label = diagnosis.kind === 'stalled' ? 'stalled by Kafka' : diagnosisLabels[diagnosis.kind]
   const [worst] = topics
@@ -423,8 +448,11 @@ export function breachText({ id, limit, verdict, diagnosis, topics, blockage }: 
     worst.ageMs > limit.maxLagMs
       ? `${timeText(worst.ageMs)} behind in ${topicText(worst.topic)}`
       : `${thousands(unread)} records behind`
-  const why = diagnosis.kind === 'behind' ? '' : `: ${label}`
-  const details = `${resetsText(verdict, topics)} ${evidence}`.trimStart()
+  const isOlderThanStall =
+    diagnosis.kind === 'stalled' && worst.ageMs > situation.at.wall - diagnosis.stall.since + settledMs
+  const why = diagnosis.kind === 'behind' || isOlderThanStall ? '' : `: ${label}`
+  const details =
+    `${resetsText(verdict, topics)} ${evidence}${isOlderThanStall ? ' The lag began before that.' : ''}`.trimStart()
   return { text: `${name} is ${lag} (limit: ${limitText(limit)})${why}. ${details}`, advice }
 }
 

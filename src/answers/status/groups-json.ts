@@ -1,8 +1,7 @@
 /** The JSON of `/api/v1/groups`. This is a public contract, like that of status-json.ts. docs/reference/api.md describes each key. */
 import type { State } from '../../engine/store.ts'
 import { exceeds } from '../../engine/questions/groups/breaches.ts'
-import { causeOf } from '../../engine/questions/groups/cause.ts'
-import type { DiagnosisKind, GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
+import { diagnosisTraits, type DiagnosisKind, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { memberOf, memberText } from './group-diagnosis.ts'
 import { groupListOf, wordingOf, withLabel } from './groups.ts'
@@ -10,7 +9,7 @@ import { groupListOf, wordingOf, withLabel } from './groups.ts'
 export interface GroupJson {
   readonly id: string
   readonly diagnosis: DiagnosisKind
-  readonly cause?: 'kafka' | 'application' | 'producer' | undefined
+  readonly cause?: 'kafka' | 'producer' | undefined
   readonly level: GroupLevel
   readonly label: string
   readonly text: string
@@ -58,7 +57,7 @@ function groupJsonOf(verdict: GroupVerdict, state: State): GroupJson {
   return {
     id,
     diagnosis: diagnosis.kind,
-    cause: causeOf(verdict, state).cause,
+    cause: diagnosisTraits[diagnosis.kind].cause,
     level,
     ...wordingOf(verdict, state),
     lagRecords: lag.isPartial ? undefined : lag.records,

@@ -3,9 +3,8 @@ import { count, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { groupGaps, judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
-import { causeOf } from '../../engine/questions/groups/cause.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { coordinatorErrorText, diagnosisLabels, diagnosisText, kindText, resetsText } from './group-diagnosis.ts'
+import { diagnosisLabels, diagnosisText, kindText, resetsText } from './group-diagnosis.ts'
 import { lagSampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
 // These are re-exported because the web views must not import from the engine.
@@ -16,7 +15,6 @@ export {
   type PartitionLag,
   type TopicLag,
 } from '../../engine/questions/groups/detail.ts'
-export { causeOf }
 export { diagnosisTraits, groupLevels, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 export type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
 export { labelsOf } from '../../model/settings/limit-matching.ts'
@@ -49,21 +47,23 @@ export interface GroupWording {
   readonly advice: string
 }
 
-/** With `situation`, the text also quotes an error of the group's coordinator. */
+/** With `situation`, the advice also quotes a broker's line about the group. */
 export function wordingOf(verdict: GroupVerdict, situation?: Situation): GroupWording {
   const { diagnosis, also, topics } = verdict
-  // If Kafka is the cause, give only the first step. A second step, for the consumers, would contradict it.
-  const isKafka = diagnosis.kind === 'stalled' || diagnosis.kind === 'waiting_for_kafka'
-  const texts = [diagnosisText(diagnosis, verdict), ...(also === undefined ? [] : [kindText(also, verdict)])]
-  const error = situation && causeOf(verdict, situation).coordinatorError
-  if (error !== undefined) texts.unshift(coordinatorErrorText(error))
+  const texts = [
+    diagnosisText(diagnosis, verdict, situation),
+    ...(also === undefined ? [] : [kindText(also, verdict, situation)]),
+  ]
   const dropped = topics
     .filter((topic) => topic.isAbandoned && topic.diagnosis === undefined && topic.records > 0)
     .map(({ topic }) => truncate(topic, 60))
   const remark = dropped.length === 0 ? '' : `No member reads ${list(dropped)} any more.`
   const joined = (sentences: readonly string[]): string => [...new Set(sentences)].filter(Boolean).join(' ')
   // Split the steps into sentences, so that those which two diagnoses share appear only once.
-  const steps = (isKafka ? texts.slice(0, 1) : texts).flatMap(({ step }) => step.split(/(?<=\.) (?=[A-Z])/))
+  // A stalled group gets only its first step, because its consumers can make no progress until the stall has ended.
+  const steps = (diagnosis.kind === 'stalled' ? texts.slice(0, 1) : texts).flatMap(({ step }) =>
+    step.split(/(?<=\.) (?=[A-Z])/),
+  )
   return {
     label: diagnosisLabels[diagnosis.kind],
     text: joined([...texts.map(({ evidence }) => evidence), resetsText(verdict, topics), remark]),

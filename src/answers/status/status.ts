@@ -170,7 +170,7 @@ function groupProblemStatus(state: State): Status['groupsInTrouble'] {
   if (groups === undefined) return undefined
   const worst = groups
     .slice(0, maxGroups)
-    .map((verdict) => ({ id: truncate(verdict.id), diagnosis: verdict.diagnosis.kind, ...wordingOf(verdict) }))
+    .map((verdict) => ({ id: truncate(verdict.id), diagnosis: verdict.diagnosis.kind, ...wordingOf(verdict, state) }))
   return { count: groups.length, worst }
 }
 

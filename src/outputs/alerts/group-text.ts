@@ -18,7 +18,7 @@ const kinds: Readonly<Partial<Record<AlertName, HazardKind | 'lag' | 'loss'>>> =
 export const hazardAdvice: Readonly<Record<HazardKind, string>> = {
   near_retention: 'If the disks have room, raise retention.ms or retention.bytes until the group has caught up.',
   beyond_end: 'Check whether the topic was recreated or has lost records. The runbook says how to reset the offsets.',
-  never_committed: "Check the consumer's log for a failing record.",
+  never_committed: "Read the consumer's log for errors, such as a record that fails.",
 }
 
 /**
@@ -33,7 +33,7 @@ export function groupTextOf(
   if (kind === undefined) return undefined
   if (kind === 'lag' || kind === 'loss') {
     const breach = breachOf(situation, kind, labels)
-    return breach && breachText(breach)
+    return breach && breachText(breach, situation)
   }
   const hazard = hazardOf(situation, kind, labels)
   return hazard && { text: hazardText(hazard), advice: `For ${nameText(hazard.id)}: ${hazardAdvice[kind]}` }

@@ -6,17 +6,16 @@ import { clockStepMs, wallOf, type Instant } from '../../model/time/instant.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { labelsOf } from '../../model/settings/limit-matching.ts'
 import { exceeds, isKnownInUse } from '../../engine/questions/groups/breaches.ts'
-import { causeOf } from '../../engine/questions/groups/cause.ts'
-import { groupLevels } from '../../engine/subjects/groups/diagnosis.ts'
+import { diagnosisTraits, groupLevels } from '../../engine/subjects/groups/diagnosis.ts'
 import { judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { aggregation, counter, gauge, series, type Family, type Row } from './family.ts'
 
 const levels = groupLevels.toReversed()
 
-const forEachGroup = (rowsOf: (verdict: GroupVerdict, situation: Situation) => readonly Row[]): Family['rows'] =>
+const forEachGroup = (rowsOf: (verdict: GroupVerdict) => readonly Row[]): Family['rows'] =>
   function* (state) {
-    for (const verdict of judgeGroups(state) ?? []) for (const row of rowsOf(verdict, state)) yield row
+    for (const verdict of judgeGroups(state) ?? []) for (const row of rowsOf(verdict)) yield row
   }
 
 /** Builds one series for each group from `valueOf`. A group whose value is not finite gets no series. */
@@ -43,11 +42,10 @@ function unixSecondsOf(mono: number, now: Instant): number {
 export const groupVerdictFamilies: readonly Family[] = [
   gauge(
     'kafka_ha_consumergroup_diagnosis',
-    `The group's diagnosis, with its level: ${levels.map((level, i) => `${i} ${level}`).join(', ')}. ${aggregation.max}`,
+    `The group's diagnosis, with its level: ${levels.map((level, i) => `${i} ${level}`).join(', ')}. The cause is kafka or producer if there is evidence for that, and otherwise empty. ${aggregation.max}`,
     ['consumergroup', 'diagnosis', 'cause'],
-    forEachGroup((verdict, situation) => {
-      const { id, level, diagnosis } = verdict
-      const { cause = '' } = causeOf(verdict, situation)
+    forEachGroup(({ id, level, diagnosis }) => {
+      const { cause = '' } = diagnosisTraits[diagnosis.kind]
       return [series({ consumergroup: id, diagnosis: diagnosis.kind, cause }, levels.indexOf(level))]
     }),
   ),

@@ -51,7 +51,7 @@ export const summaryFamilies: readonly Family[] = [
   ),
   scalarGauge(
     'kafka_ha_blocked_consumergroups',
-    `Groups that Kafka holds up: they are stalled, or their consumers read a partition that takes no acks=all writes. ${aggregation.max}`,
+    `Groups that Kafka holds up: they are stalled, or their consumers read a partition that is offline, or whose writes are stalled. ${aggregation.max}`,
     (state) => blockedGroups(state)?.length,
   ),
   gauge(

@@ -9,7 +9,8 @@ import { groupsOf, withGroups, type GroupSpec } from '../../../testbed/scenes/co
 import { clusterId } from '../../../testbed/scenes/facts.ts'
 import { promtoolTest } from '../../support/promtool.ts'
 import { startedAt } from '../../../testbed/scenes/state.ts'
-import { groupsIn, ruleFile, rulesIn, withRulerLabel } from '../rules/rules.ts'
+import { receiversOf, withTeamRoute } from '../rules/amtool.ts'
+import { groupsIn, plainRuleFile, ruleFile, rulesIn, withRulerLabel } from '../rules/rules.ts'
 import { find, receiver, serve, textsOf, watched, type Found } from './watched.ts'
 
 interface Sent {
@@ -60,6 +61,12 @@ async function exporter(limits: string, ...more: string[]) {
 
 const old = { lag: 500, ageMs: 3 * 3_600_000 }
 const behind: GroupSpec = { id: 'pay', offsets: [old] }
+const stuck = { ...old, unmovedMs: 600_000 }
+const withSecond = (partition: { leader: number; replicas: number[]; isr: number[] }): Found => ({
+  dead: [3],
+  topics: { orders: [{ leader: 1, replicas: [1, 2], isr: [1, 2] }, partition] },
+  minIsr: { orders: 2 },
+})
 const caughtUp: GroupSpec = { id: 'pay', offsets: [{ lag: 0 }] }
 const unused: GroupSpec = { ...behind, members: 0, state: 'Empty', advancedAt: undefined }
 const urgent = '{group: p*, max-lag: 1m, wait: 0, severity: critical, labels: {team: a}}'
@@ -280,6 +287,40 @@ describe('promtool', () => {
       expect(promtoolTest({ tests: [test] }, rules).text).toContain('SUCCESS')
     },
   )
+
+  describe.each<[string, Found, GroupSpec['offsets']]>([
+    ['has no known cause', {}, [stuck, { lag: 0 }]],
+    ['reads a partition under min ISR', withSecond({ leader: 1, replicas: [1, 3], isr: [1] }), [stuck, { lag: 0 }]],
+    ['reads an offline partition', withSecond({ leader: -1, replicas: [3], isr: [3] }), [stuck, { lag: Number.NaN }]],
+  ])('a stuck group that %s', (_, cluster, offsets) => {
+    it.each([ruleFile, plainRuleFile])(
+      "keeps its alert in %s, which takes the manual's route to its team",
+      async (file) => {
+        const { pass, sent, series, setCluster } = await exporter(urgent.replace('team: a', 'team: payments'))
+        await pass(5, { id: 'pay', offsets: [stuck, { lag: 0 }] })
+        setCluster(cluster)
+        await pass(10, { id: 'pay', offsets })
+        const routed = { ...labels, team: 'payments' }
+        expect(sent().map((alert) => alert.labels)).toContainEqual(routed)
+
+        const { alertname, ...expected } = routed
+        const test = {
+          interval: '15s',
+          input_series: series('firing').map((row) => ({
+            series: `${row.name}{kafka_cluster="pay",instance="a",${row.labels}}`,
+            values: String(row.value),
+          })),
+          alert_rule_test: [{ eval_time: '0s', alertname, exp_alerts: [{ exp_labels: expected }] }],
+        }
+        const rules = rulesIn(file).flatMap((rule) =>
+          'alert' in rule && rule.alert === alertname ? { ...rule, annotations: undefined } : [],
+        )
+        expect(promtoolTest({ tests: [test] }, rules).text).toContain('SUCCESS')
+        const words = Object.entries(routed).map((label) => label.join('='))
+        expect(receiversOf(withTeamRoute(), [words.join(' ')])).toEqual(['payments'])
+      },
+    )
+  })
 
   it("the first evaluation gives the direct alert's labels and text", async () => {
     const { pass, sent, series } = await exporter(urgent)

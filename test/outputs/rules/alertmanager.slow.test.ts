@@ -1,14 +1,15 @@
 /** The routes of the shipped alertmanager.yaml, on the Alertmanager that is first on the PATH. */
 import { execFileSync, execSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { resolveAfterMs } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { startAlertmanager } from '../../../testbed/monitoring/monitoring.ts'
 import { messageOf, openingsOf } from '../../../testbed/monitoring/transcripts/message.ts'
 import { redirected, startReceivers, type Receivers } from '../../../testbed/monitoring/transcripts/receivers.ts'
+import { receiversOf, withTeamRoute } from './amtool.ts'
 import { alertmanagerFile } from './receivers.ts'
 import { printedRules, rules } from './rules.ts'
 import { outageRoute } from '../../suites/docs/outage-route.ts'
@@ -74,16 +75,6 @@ it("every interval of the example and of the manual outlasts the wait of Alertma
 })
 
 describe('amtool', () => {
-  function receiversOf(file: object, alerts: readonly string[]): readonly string[] {
-    const directory = mkdtempSync(join(tmpdir(), 'amtool-'))
-    onTestFinished(() => rmSync(directory, { recursive: true }))
-    const path = join(directory, 'alertmanager.yaml')
-    writeFileSync(path, stringify(file))
-    const command = ['config', 'routes', 'test', `--config.file=${path}`]
-    return alerts.map((labels) =>
-      execFileSync('amtool', [...command, ...labels.split(' ')], { encoding: 'utf8', stdio: 'pipe' }).trim(),
-    )
-  }
   const own = 'alertname=KafkaBrokerDown component=kafka'
 
   it('accepts the file', () => {
@@ -120,15 +111,10 @@ describe('amtool', () => {
   })
 
   it("the manual's route takes a team's alerts, and no others", () => {
-    const [route] = parse(/```yaml\n(- matchers:.*?)```/s.exec(textOfPage('alerts.md'))?.[1] ?? '') as Route[]
-    const file = {
-      route: { ...shipped.route, routes: [route, ours] },
-      receivers: [...shipped.receivers, { name: 'payments' }],
-    }
     const alerts = ['payments', 'search'].flatMap((team) =>
       ['critical', 'warning'].map((severity) => `${own} consumergroup=g team=${team} severity=${severity}`),
     )
-    expect(receiversOf(file, alerts)).toEqual(['payments', 'payments', 'page', 'chat'])
+    expect(receiversOf(withTeamRoute(), alerts)).toEqual(['payments', 'payments', 'page', 'chat'])
   })
 })
 

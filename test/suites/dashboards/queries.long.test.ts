@@ -471,7 +471,7 @@ describe('the dashboard of groups', () => {
     one('exporter_build_info', { instance }),
     one('cluster_reachable', { instance }, reachable),
   ]
-  const stuck = { consumergroup: 'checkout', diagnosis: 'stuck', cause: 'application' }
+  const stuck = { consumergroup: 'checkout', diagnosis: 'stuck' }
   const fine = (consumergroup: string): Labels => ({ consumergroup, diagnosis: 'keeping_up' })
   const input = [
     ...exporter('a'),

@@ -67,6 +67,7 @@ describe('the judge', () => {
       killedAt = Infinity,
       resetAt = Infinity,
       advice = '',
+      cause = undefined as string | undefined,
       offersSkip = false,
     },
   ) {
@@ -77,7 +78,7 @@ describe('the judge', () => {
       return {
         at: index * 20,
         truth: { read: 7, skipped, lagSeconds: index * 20, offsets: { 'g-in-1': { committed: 7, end: 9 } } },
-        answer: { id: 'g', diagnosis, level: '', text: '', advice, partition, skippedRecords: counted },
+        answer: { id: 'g', diagnosis, cause, level: '', text: '', advice, partition, skippedRecords: counted },
         offersSkip,
         skippedTotal: index * 20 < resetAt ? counted : 0,
         webhook: alerts,
@@ -115,6 +116,7 @@ describe('the judge', () => {
     ['a command that skips a record of a healthy group', 'wrong', healthy, 'kkkk', { offersSkip: true }],
     ['a command that skips a record of a stuck group', 'wrong', stuck, 'kkssSSS', { offersSkip: true }],
     ['a text that names the other truth', 'right', ambiguous, 'kkssSSS', { advice: 'Or a checkpoint.' }],
+    ['a cause without evidence', 'wrong', stuck, 'kkssSSS', { cause: 'application' }],
     ['a text that leaves it out', 'silent', ambiguous, 'kkssSSS', {}],
   ])('%s: %s', (_reason, result, played, letters, changes) => {
     expect(resultOf(played, letters, changes)).toBe(result)

@@ -1,6 +1,6 @@
 /**
- * Lists the groups that Kafka holds up: the stalled ones, and those whose consumers read a partition that takes no
- * writes. These are the diagnoses `stalled` and `waiting_for_kafka`, without the cost of judging every group.
+ * Lists the groups that Kafka holds up: the stalled ones, and those whose consumers read a partition that is offline or
+ * holds back its new records. This avoids the cost of judging every group.
  */
 import { findRow, topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -9,7 +9,8 @@ import { partitionAt } from '../../subjects/groups/commit-history.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
 import type { TopicUsage } from '../../subjects/groups/topic-usage.ts'
 import { hasNoConsumers, type GroupUsages } from '../../subjects/groups/usage.ts'
-import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
+import { readFaultOf } from '../../subjects/groups/read-faults.ts'
+import type { PartitionHealth } from '../../subjects/partitions/health.ts'
 
 export interface BlockedGroup {
   readonly id: string
@@ -26,21 +27,19 @@ export function blockedGroups({
   // An exporter that starts in a total outage cannot read the groups, but knows from its state file what they consume.
   if (health === undefined || (history.groups === undefined && judgement.reachable !== false)) return stalledGroups
   const isAnyUnwritable = health.waiting + health.leaderless + health.unreachableLeader > 0
-  const blocked = isAnyUnwritable
-    ? addGroupsOfUnwritablePartitions(history.groupUsages, health, stalledGroups)
-    : stalledGroups
+  const blocked = isAnyUnwritable ? addWaitingGroups(history.groupUsages, health, stalledGroups) : stalledGroups
   const isJudged = health.unjudged === 0 && health.unreachableIsr !== undefined
   return blocked?.length === 0 && !isJudged ? undefined : blocked
 }
 
-const addGroupsOfUnwritablePartitions = memoize(
+const addWaitingGroups = memoize(
   (
     { byId }: GroupUsages,
     health: PartitionHealth,
     stalled: readonly StalledGroup[] | undefined,
   ): readonly BlockedGroup[] | undefined => {
     const stalledIds = new Set(stalled?.map(({ id }) => id))
-    const isBlocked = (row: number): boolean => isUnwritable(health, row)
+    const isBlocked = (row: number): boolean => readFaultOf(health, row) !== undefined
     const waiting: BlockedGroup[] = []
     for (const [id, usage] of byId) {
       if (stalledIds.has(id) || usage.usedAt === undefined || hasNoConsumers(usage, usage.seenAt)) continue

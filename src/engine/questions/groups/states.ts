@@ -4,7 +4,8 @@ import type { Groups } from '../../../model/facts/groups.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { mapRows } from '../../../model/facts/topology.ts'
 import type { Observed } from '../../../model/view.ts'
-import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
+import { readFaultOf } from '../../subjects/groups/read-faults.ts'
+import type { PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
 import { downBrokers, validCommits } from './commits.ts'
 import { asOfReading, groupLevels, type PollFacts } from '../../subjects/groups/diagnosis.ts'
@@ -41,8 +42,8 @@ const pollOf = memoize(
   ): Poll => {
     const { commits, isValid } = validCommits(groups, down)
     const rows = health && mapRows(health.layout, commits.layout.partitions)
-    const isUnwritableAt =
-      health && ((row: number) => isUnwritable(health, rows?.[commits.layout.partitionOf[row] ?? -1] ?? -1))
+    const readFaultAt =
+      health && ((row: number) => readFaultOf(health, rows?.[commits.layout.partitionOf[row] ?? -1] ?? -1))
     return {
       groups,
       down,
@@ -51,7 +52,7 @@ const pollOf = memoize(
       areAllValid: down.size === 0,
       blocked,
       nowMs: at.mono,
-      isUnwritable: isUnwritableAt,
+      readFaultAt,
     }
   },
 )

@@ -1,6 +1,7 @@
 /** The diagnoses of consumer groups, and the facts that partition-rules.ts selects them by. */
 import type { Commits, Group } from '../../../model/facts/groups.ts'
 import type { BlockedPartition } from '../../../model/facts/transactions.ts'
+import type { ReadFault } from './read-faults.ts'
 import { lagTrendOf, type LagTrend } from './lag-trend.ts'
 import type { CommitHistory } from './commit-history.ts'
 import type { Skip } from './skips.ts'
@@ -15,34 +16,38 @@ import { graceMsOf, hasNoConsumers, idleMsOf, isEndless, type GroupUsage } from 
 export const groupLevels = ['critical', 'warning', 'unknown', 'ok', 'idle'] as const
 export type GroupLevel = (typeof groupLevels)[number]
 
-export type Cause = 'kafka' | 'application' | 'producer'
-
 interface DiagnosisTraits {
   readonly level: GroupLevel
-  /** Which side the diagnosis points to. Outputs use `causeOf`, which also considers the coordinator's log. */
-  readonly cause?: Cause
+  /**
+   * Set only if the diagnosis itself is the evidence for it. No diagnosis shows that the application is at fault,
+   * because a denied ACL, a quota or a corrupt record looks the same from outside.
+   */
+  readonly cause?: 'kafka' | 'producer'
 }
 
-const ofApplication = { level: 'warning', cause: 'application' } as const
+const warning = { level: 'warning' } as const
 
-/** The diagnoses, worst first. The names are label values and JSON values. */
+/**
+ * The diagnoses, in the order in which they stand for a group. The names are label values and JSON values.
+ * `waiting_for_kafka` comes after the other faults, because a partition's outage explains only that partition.
+ */
 const table = {
   stalled: { level: 'critical', cause: 'kafka' },
-  waiting_for_kafka: { level: 'critical', cause: 'kafka' },
   records_skipped: { level: 'critical' },
-  offsets_expired: ofApplication,
-  not_ready: ofApplication,
-  missing: ofApplication,
-  beyond_log_end: { level: 'warning' },
-  consumers_gone: ofApplication,
-  rebalancing: ofApplication,
-  stuck: ofApplication,
+  offsets_expired: warning,
+  not_ready: warning,
+  missing: warning,
+  beyond_log_end: warning,
+  consumers_gone: warning,
+  rebalancing: warning,
+  stuck: warning,
   open_transaction: { level: 'warning', cause: 'producer' },
-  not_committing: ofApplication,
-  too_slow: ofApplication,
-  unread_partitions: ofApplication,
-  behind: { level: 'warning' },
-  catching_up: { level: 'warning' },
+  not_committing: warning,
+  too_slow: warning,
+  unread_partitions: warning,
+  behind: warning,
+  catching_up: warning,
+  waiting_for_kafka: { level: 'critical', cause: 'kafka' },
   unknown: { level: 'unknown' },
   periodic: { level: 'ok' },
   no_consumers: { level: 'idle' },
@@ -114,8 +119,8 @@ export interface PollFacts {
   readonly nowMs: number
   readonly isValid: (row: number) => boolean
   readonly areAllValid: boolean
-  /** Tests whether a row's partition rejects writes. undefined while every partition accepts writes. */
-  readonly isUnwritable: ((row: number) => boolean) | undefined
+  /** What keeps consumers from reading a row's partition, if anything. undefined while every partition accepts writes. */
+  readonly readFaultAt: ((row: number) => ReadFault | undefined) | undefined
   readonly blocked: readonly BlockedPartition[]
 }
 

@@ -14,9 +14,9 @@ import type { GroupUsage } from './usage.ts'
 type Rule = readonly [PartitionKind, (partition: Partition, group: GroupActivity) => boolean]
 
 const rules: readonly Rule[] = [
-  // 1. The partition accepts no writes, which no consumer can work around. A group without consumers is excluded,
-  //    because Kafka's recovery would not bring them back.
-  ['waiting_for_kafka', (p, group) => p.isUnwritable && !group.hasNoConsumers],
+  // 1. Kafka keeps the consumer from reading on. A group without consumers is excluded, because Kafka's recovery would
+  //    not bring them back.
+  ['waiting_for_kafka', (p, group) => p.isHeldUp && !group.hasNoConsumers],
   // 2. The commit is beyond the log end, so the group would skip the records up to its commit.
   ['beyond_log_end', (p) => p.lag < 0],
   // 3. A young lag is normal.
@@ -31,7 +31,7 @@ const rules: readonly Rule[] = [
   // 9. The consumer may be reading far ahead of its commit: this sink or batch job has come back from such a pause
   //    before.
   ['periodic', (p) => p.isInUsualPause && !p.isOverLimit],
-  // 10. The rest of the group works or has nothing to read, so the fault is in this partition.
+  // 10. The rest of the group works or has nothing to read, so only this partition is affected.
   ['stuck', (p) => p.isLate && (p.isLeftBehind || (p.isOnlyOneWithLag && p.isBlocked))],
   // 11. The whole group has stopped.
   ['not_committing', (p, group) => p.isLate && group.idleMs >= pausedMs],
@@ -76,8 +76,10 @@ export class Partition {
     return this.lag > 0 ? nowMs - (commits.writtenAt[this.#row] ?? Number.NaN) : this.lag
   }
 
-  get isUnwritable(): boolean {
-    return this.#judge.poll.isUnwritable?.(this.#row) === true
+  /** A high watermark that does not advance explains no old lag, because the records before it can be read. */
+  get isHeldUp(): boolean {
+    const fault = this.#judge.poll.readFaultAt?.(this.#row)
+    return fault === 'offline' || (fault === 'held_back' && (Number.isNaN(this.ageMs) || this.isCurrent))
   }
 
   /**

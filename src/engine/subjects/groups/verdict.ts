@@ -30,7 +30,7 @@ export interface GroupVerdict {
   readonly usage: GroupUsage
   readonly level: GroupLevel
   readonly diagnosis: Diagnosis
-  /** The next worst diagnosis of another kind. */
+  /** A diagnosis of another kind: `waiting_for_kafka` if a partition has it, and otherwise the next worst. */
   readonly also: Diagnosis | undefined
   /** The totals over the topics that are not abandoned. */
   readonly totals: Readonly<LagTotals>
@@ -154,8 +154,9 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   for (const topic of topics.filter(counts).sort(worstTopicFirst)) found.push(...topic.findings)
   const [diagnosis = ofGroup, ...others] = found.sort(worstFirst)
   const isFault = ({ kind }: Diagnosis): boolean => kind !== diagnosis.kind && rankOf[kind] < rankOf.behind
+  const waiting = others.find(({ kind }) => kind === 'waiting_for_kafka' && kind !== diagnosis.kind)
   const breached = isMissing ? [expectedBy] : topics.filter((topic) => topic.isOverLimit).map(({ limit }) => limit)
-  const isCritical = isWanted && breached.some((limit) => limit.severity === 'critical')
+  const isCritical = waiting !== undefined || (isWanted && breached.some((limit) => limit.severity === 'critical'))
   return {
     id,
     group,
@@ -163,7 +164,7 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
     level: isIgnored ? 'idle' : isCritical ? 'critical' : diagnosisTraits[diagnosis.kind].level,
     diagnosis,
     // A group that is not ready only seems to be rebalancing.
-    also: ofGroup.kind === 'not_ready' ? undefined : others.find(isFault),
+    also: waiting ?? (ofGroup.kind === 'not_ready' ? undefined : others.find(isFault)),
     totals,
     lag: lagOf(totals, nowMs),
     topics,
@@ -250,9 +251,9 @@ function diagnoseTopic(
     return isShown ? [{ kind: 'unread_partitions', topic, reason: 'unassigned', numbers: [] }] : []
   }
   if (judge === undefined) return []
-  const mayHaveFault = isBehind || totals.beyondEnd > 0 || poll.isUnwritable !== undefined
+  const mayHaveFault = isBehind || totals.beyondEnd > 0 || poll.readFaultAt !== undefined
   const found = mayHaveFault ? diagnosePartitions(measure, judge) : []
-  if (usage.uncommitted.length === 0 || found.some(({ kind }) => rankOf[kind] <= rankOf.catching_up)) return found
+  if (usage.uncommitted.length === 0 || found.some(({ kind }) => rankOf[kind] <= rankOf.waiting_for_kafka)) return found
   return [...diagnoseUncommitted(measure, judge), ...found]
 }
 

@@ -114,7 +114,7 @@ describe('a restart after the offsets have expired', () => {
 
   it('says in the alert and beside the command that the skip is uncertain', () => {
     const { state, verdict } = skipped()
-    const [alert] = dataLossBreaches(state).map(breachText)
+    const [alert] = dataLossBreaches(state).map((breach) => breachText(breach, state))
     expect(alert?.text).toMatch(/probably skipped .*, unless it read them before that commit/)
     expect(verdict && commandsFor(verdict.diagnosis, verdict, state)[0]?.text).toMatch(/^If the application's output/)
   })

@@ -83,8 +83,8 @@ it.for<readonly [string, number, boolean]>([
 })
 
 it.for<readonly [string, number, string]>([
-  ['use assign()', 0, 'Speed up the consumers.'],
-  ['are fewer than the partitions, one of which has no offset', 2, 'Speed up the consumers, or add more.'],
+  ['use assign()', 0, 'speed up the consumers.'],
+  ['are fewer than the partitions, one of which has no offset', 2, 'speed up the consumers, or add more.'],
   ['are as many as the partitions', 3, 'More of them would stay idle'],
 ])('advises slow consumers that %s', ([, members, step]) => {
   const partitions = [partition(), partition(), partition('orders', NaN)]

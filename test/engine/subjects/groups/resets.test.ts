@@ -68,7 +68,9 @@ describe('a rewind', () => {
   it('is on the page and in the alert for the lag, also after a restart', () => {
     const story = backBy(new Story().run(60), 9_000).restart(true).run(7_200)
     expect(textOf(story)).toMatch(stated)
-    expect(lagBreaches(story.state).map((breach) => breachText(breach).text)).toEqual([expect.stringMatching(stated)])
+    expect(lagBreaches(story.state).map((breach) => breachText(breach, story.state).text)).toEqual([
+      expect.stringMatching(stated),
+    ])
     expect(story.loss).toBeUndefined()
     expect(textOf(story.resume().run(30))).not.toMatch(stated)
   })

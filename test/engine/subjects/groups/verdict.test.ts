@@ -443,7 +443,7 @@ describe('the verdict on a group', () => {
     const texts = stories.map(([name, , play]) => {
       const { state, verdict } = play()
       const breach = lagBreaches(state).at(0)
-      const { text = '', advice = '' } = (breach ? breachText(breach) : verdict && groupWording(verdict)) ?? {}
+      const { text = '', advice = '' } = (breach ? breachText(breach, state) : verdict && groupWording(verdict)) ?? {}
       const commands = verdict ? commandsFor(verdict.diagnosis, verdict, state) : []
       return [name, [text, advice, ...commands.flatMap((each) => [each.text, each.command])].join(' ').trim()] as const
     })
@@ -608,7 +608,7 @@ describe('a stuck group with an owner', () => {
   it('has its partition and its member in the JSON', () => {
     const partition = { topic: 'orders', partition: 1, offset: 10_060, member: 'app-1 at 10.0.0.7' }
     expect(groupsJsonOf(state, new URLSearchParams({ label: 'team=a&b' })).groups).toMatchObject([
-      { id: 'billing', diagnosis: 'stuck', cause: 'application', isOverLimit: true, entries: [1], partition },
+      { id: 'billing', diagnosis: 'stuck', cause: undefined, isOverLimit: true, entries: [1], partition },
     ])
   })
 

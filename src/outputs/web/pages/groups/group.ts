@@ -4,7 +4,6 @@ import { markup, type Html, type HtmlValue } from '../../../../model/text/html.t
 import { count, durationText, truncate } from '../../../../model/text/text.ts'
 import { commandsFor, diagnosisLabels, memberText } from '../../../../answers/status/group-diagnosis.ts'
 import {
-  causeOf,
   diagnosisTraits,
   exceeds,
   groupDetailOf,
@@ -27,12 +26,6 @@ import { historyText, scaledChart, trendText } from './chart.ts'
 
 const topicsPerPage = 50
 
-const causeTexts = {
-  kafka: 'The cause is in Kafka.',
-  application: 'The exporter sees no fault in Kafka that explains this.',
-  producer: 'The cause is a producer.',
-}
-
 export function oneGroup(
   verdict: GroupVerdict,
   deps: Pick<WebDeps, 'state' | 'lagSamples'>,
@@ -49,7 +42,6 @@ export function oneGroup(
     `coordinator: broker ${group.coordinator}`,
   ]
   const { label, text, advice } = wordingOf(verdict, state)
-  const { cause } = causeOf(verdict, state)
   const commands = commandsFor(diagnosis, verdict, state).map(
     (each) => markup`<p>${each.text}</p><pre class="command"><code>${each.command}</code></pre>`,
   )
@@ -58,7 +50,7 @@ export function oneGroup(
   // Draw a limit only if it applies to all of the group's topics, because the charts show the whole group.
   const limit = limits.length === 1 && limits[0]?.isIgnored === false ? limits[0] : undefined
   const detail = groupDetailOf(state, id, query.get('page'))
-  return markup`<section class="card"><p>${stateLabel(level, label)} ${prose(text, links)} ${cause && causeTexts[cause]}</p>
+  return markup`<section class="card"><p>${stateLabel(level, label)} ${prose(text, links)}</p>
 ${unmovedLine(unmovedOffsetOf(verdict, state), state.at.wall)}${advice !== '' && markup`<p><strong>To do:</strong> ${prose(advice, links)}</p>`}${commands}
 <p>Limit: ${limitCell(limits, level !== 'idle' && !verdict.isMissing && exceeds(verdict) === true)} ${labelLinks(limits, root)}</p>
 ${facts && markup`<p class="quiet">${facts.join(', ')}</p>`}</section>
