@@ -87,7 +87,10 @@ const listControllers = 'List each controller in --kafka.controller.'
 const allowConf = "Add conf to ZooKeeper's 4lw.commands.whitelist, or let the exporter read /zookeeper/config."
 
 export const assumptionTexts: Readonly<Record<Assumption, ObjectionSentence>> = {
-  quorum_refused: { text: 'the exporter is not authorized to describe the KRaft quorum', todo: describeCluster },
+  quorum_refused: {
+    text: 'Kafka refuses to describe the KRaft quorum',
+    todo: `An ACL may be missing. ${describeCluster}`,
+  },
   controller_refused: { text: 'the controller denies the request that would show that it acts', todo: describeCluster },
   quorum_not_watched: { text: 'the KRaft quorum is not watched', todo: 'Remove --no-source.quorum.' },
   quorum_idle: {
