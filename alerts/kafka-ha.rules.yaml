@@ -282,7 +282,7 @@ groups:
     annotations:
       summary: Brokers respond, but no exporter can read the cluster's state.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log.{{ end }}
       <<: *texts
 
 - name: kafka-ha-kafka

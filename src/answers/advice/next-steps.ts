@@ -16,6 +16,7 @@ import { awaitingCatchUp, withReplicaIn } from '../../engine/tracking/faults/min
 import { haveSessionsExpired, isElecting, type StalledElectionsDetail } from '../../engine/tracking/faults/outages.ts'
 import { outOfSyncBrokers } from '../../engine/tracking/faults/replicas.ts'
 import { offlinePartitions } from '../../engine/questions/data-loss/offline-partitions.ts'
+import { involvementIn } from '../../engine/tracking/faults/involvement.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { canaryFailures } from '../../engine/questions/partitions/stalled-writes.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
@@ -579,7 +580,11 @@ function underMinIsr(situation: Situation): readonly ProblemPlan[] {
           ...throttleSteps(situation),
           ...waitForCatchUp(situation, offline),
         ]
-  const cures = [...quorumFirst(situation), ...causeSteps(situation), ...returns]
+  const cures = [
+    ...quorumFirst(situation),
+    ...causeSteps(situation, involvementIn(situation, 'under_min_isr')),
+    ...returns,
+  ]
   return [{ brokers, steps: [...cures, ...recoverBrokers(situation, others, 'down')] }]
 }
 
@@ -652,7 +657,7 @@ function readyToStart(situation: Situation): readonly number[] {
  */
 function writesStalled(situation: Situation, leaders: BrokerIds): readonly Step[] {
   const { isThrottled, isComplete } = stallCauses(situation)
-  const cures = causeSteps(situation)
+  const cures = causeSteps(situation, involvementIn(situation, 'writes_stalled'))
   const lost = lostQuorum(situation)
   const quorum = lost === undefined ? [] : recoverQuorum(situation, lost)
   const others =

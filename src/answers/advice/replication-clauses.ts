@@ -6,6 +6,7 @@ import {
   degradedAdvice,
   maxNamedFaults,
   namedLinks,
+  sharedFlapsIn,
   type DegradedAdvice,
   type SlowBrokers,
 } from './replication-faults.ts'
@@ -30,6 +31,7 @@ import {
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import type { SharedFlaps } from '../../engine/subjects/partitions/isr-flaps.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import { everything, involvementIn } from '../../engine/tracking/faults/involvement.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -64,34 +66,39 @@ export function slowClause({ ids, times }: Pick<SlowBrokers, 'ids' | 'times'>): 
 }
 
 /** The clauses about links: first those that are reported one by one, then the shared flaps. */
-export function linkClauses(situation: Situation): readonly string[] {
-  const shared = situation.judgement.degradation?.sharedFlaps
+export function linkClauses(situation: Situation, involvement = everything): readonly string[] {
+  const shared = sharedFlapsIn(situation, involvement)
+  const failing = situation.judgement.degradation?.links.filter(({ isFlapping }) => isFlapping !== true) ?? []
+  const isWidespread = new Set(failing.flatMap(({ follower, leader }) => [follower, leader])).size > 2
   return [
-    ...namedLinks(situation).map(linkClause),
+    ...namedLinks(situation, involvement).map((link) => linkClause(link, isWidespread)),
     ...(shared === undefined ? [] : [sharedFlapsClause(situation, shared)]),
   ]
 }
 
 /** `the ISRs of clicks keep shrinking on all 3 brokers`. */
-export function sharedFlapsClause({ judgement }: Situation, { topics, brokers: ids }: SharedFlaps): string {
+function sharedFlapsClause({ judgement }: Situation, { topics, brokers: ids }: SharedFlaps): string {
   const where = ids.length === judgement.brokers.size ? `${allOf(ids.length)} brokers` : brokers(ids)
   return `the ISRs of ${list(topics.map((topic) => truncate(topic, 60)))} keep shrinking on ${where}`
 }
 
 /**
  * For a link that carries nothing, names every explanation that the offsets do not rule out. A link that flaps gets no
- * explanation, because bursts of writes cause that too.
+ * explanation, because bursts of writes cause that too. Nor does one of several between other brokers, which may share
+ * a cause.
  */
-function linkClause(link: SuspectLink): string {
+function linkClause(link: SuspectLink, isWidespread: boolean): string {
   const { follower, leader, partitions, isFlapping, topic, leaderServesOthers, followerFetchesOthers } = link
   const extent = `${count(partitions, 'partition')}${topic === undefined ? '' : ` of ${truncate(topic, 60)}`}`
   if (isFlapping === true) return `broker ${follower} keeps dropping out of the ISRs of broker ${leader} (${extent})`
+  const symptom = `broker ${follower} fetches nothing from broker ${leader} (${extent})`
+  if (isWidespread) return symptom
   const suspects = [
     ...(followerFetchesOthers === true ? [] : [`broker ${follower}`]),
     ...(leaderServesOthers === true ? [] : [`broker ${leader}`]),
     'the connection between them',
   ]
-  return `broker ${follower} fetches nothing from broker ${leader} (${extent}): the fault is in ${list(suspects, 'or')}`
+  return `${symptom}: the fault is in ${list(suspects, 'or')}`
 }
 
 export function notAdmittedClause({ follower, leader, partitions }: SuspectLink): string {
@@ -121,16 +128,22 @@ export function offlineDirClause({ broker, path, state }: DiskProblem): string {
     : `log directory ${path} on broker ${broker} ${state === 'full' ? 'is offline: the disk is full' : 'failed and is offline'}`
 }
 
-/** The sentences that name why replication fails. Empty if no cause is known. */
+/** The sentences that name the faults of replication in partitions that take no writes. Empty if none is known. */
 export function causeSentences(situation: Situation): readonly string[] {
   const { replicas = [], stuckReplicas, throttle } = situation.judgement.degradation ?? {}
+  const involvement = involvementIn(situation, 'unreachable_leader', 'under_min_isr', 'writes_stalled')
+  const stuck = replicas.filter(involvement.hasLink)
   const { logDirs, isThrottled } = stallCauses(situation)
   const clauses = [
-    ...logDirs.map(offlineDirClause),
-    ...(isThrottled && throttle !== undefined ? [throttleClause(throttle)] : []),
-    ...new Set(degradedAdvice(situation).map(degradedClause)),
-    ...linkClauses(situation),
-    ...(replicas.length > 0 ? [stuckClause(replicas, stuckReplicas)] : []),
+    ...logDirs.filter(({ broker }) => involvement.hasBroker(broker)).map(offlineDirClause),
+    ...(isThrottled && throttle?.topics.some(involvement.hasTopic) === true ? [throttleClause(throttle)] : []),
+    ...new Set(
+      degradedAdvice(situation)
+        .filter(({ broker }) => involvement.hasBroker(broker))
+        .map(degradedClause),
+    ),
+    ...linkClauses(situation, involvement),
+    ...(stuck.length > 0 ? [stuckClause(stuck, stuck.length === replicas.length ? stuckReplicas : undefined)] : []),
   ]
   return clauses.slice(0, maxNamedFaults).map((clause) => `${capitalize(clause)}.`)
 }

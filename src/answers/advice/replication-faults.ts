@@ -33,6 +33,8 @@ import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import { mayPredateIsrChange } from '../../engine/questions/canary/results.ts'
 import type { ReplicaLagTrend } from '../../engine/subjects/partitions/replica-lag.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
+import { everything, type Involvement } from '../../engine/tracking/faults/involvement.ts'
+import type { SharedFlaps } from '../../engine/subjects/partitions/isr-flaps.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { rowsLedBy } from '../../engine/subjects/partitions/leader-rows.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
@@ -232,31 +234,40 @@ function impactOfStop(
 export const maxNamedFaults = 3
 
 /** The links that are reported one by one. */
-export function namedLinks({ judgement }: Situation): readonly SuspectLink[] {
-  return judgement.degradation?.links.filter(({ isShared }) => isShared !== true).slice(0, maxNamedFaults) ?? []
+export function namedLinks({ judgement }: Situation, { hasLink }: Involvement): readonly SuspectLink[] {
+  const links = judgement.degradation?.links ?? []
+  return links.filter((link) => link.isShared !== true && hasLink(link)).slice(0, maxNamedFaults)
+}
+
+export function sharedFlapsIn({ judgement }: Situation, { hasTopic }: Involvement): SharedFlaps | undefined {
+  const shared = judgement.degradation?.sharedFlaps
+  return shared?.topics.some(hasTopic) === true ? shared : undefined
 }
 
 /** Limits the targets of a step, because each becomes a series of `kafka_ha_next_step`. */
 const maxTopicTargets = 5
 
+export const linkSteps = (situation: Situation): readonly Step[] => stepsOfLinks(situation, everything)
+
 /** For each suspect link: check the network between its two brokers. For shared flaps: check the topics' load. */
-export function linkSteps(situation: Situation): readonly Step[] {
-  const links = namedLinks(situation).map(({ follower, leader }) =>
+function stepsOfLinks(situation: Situation, involvement: Involvement): readonly Step[] {
+  const links = namedLinks(situation, involvement).map(({ follower, leader }) =>
     brokerStep('check_network', [follower, leader], 'link'),
   )
-  const topics = situation.judgement.degradation?.sharedFlaps?.topics.slice(0, maxTopicTargets) ?? []
+  const topics = sharedFlapsIn(situation, involvement)?.topics.slice(0, maxTopicTargets) ?? []
   const targets = topics.map((name) => ({ id: name, name }))
   if (targets.length === 0) return links
   return [...links, { action: 'check_load', kind: 'topic', targets, needed: targets.length, reason: 'isr_shrinking' }]
 }
 
-function stuckFollowers({ judgement }: Situation): readonly number[] {
-  const followers = new Set(judgement.degradation?.replicas.map(({ follower }) => follower))
+function stuckFollowers({ judgement }: Situation, { hasLink } = everything): readonly number[] {
+  const followers = new Set(judgement.degradation?.replicas.filter(hasLink).map(({ follower }) => follower))
   return [...followers].sort((a, b) => a - b)
 }
 
-export function stuckReplicaSteps(situation: Situation): readonly Step[] {
-  const followers = stuckFollowers(situation)
+export const stuckReplicaSteps = (situation: Situation): readonly Step[] => stepsOfStuck(stuckFollowers(situation))
+
+function stepsOfStuck(followers: readonly number[]): readonly Step[] {
   return followers.length === 0 ? [] : [brokerStep('check_broker', followers, 'stuck_replica')]
 }
 
@@ -306,12 +317,12 @@ export function stepsWithoutCause(
   return pausing.length > 0 ? pausing : [brokerStep(hasLasted ? 'check_broker' : 'wait', leaders, 'stalled')]
 }
 
-/** The steps for every known cause of failing replication, the most certain cause first. Empty if none is known. */
-export function causeSteps(situation: Situation): readonly Step[] {
+/** The steps for the faults of replication in an outage's partitions, the most certain first. Empty if none is known. */
+export function causeSteps(situation: Situation, involvement: Involvement): readonly Step[] {
   return [
-    ...new Set(degradedAdvice(situation).flatMap(({ steps }) => steps)),
-    ...linkSteps(situation),
-    ...stuckReplicaSteps(situation),
+    ...new Set(degradedAdvice(situation).flatMap(({ broker, steps }) => (involvement.hasBroker(broker) ? steps : []))),
+    ...stepsOfLinks(situation, involvement),
+    ...stepsOfStuck(stuckFollowers(situation, involvement)),
   ]
 }
 

@@ -263,7 +263,7 @@ const rows: Readonly<Record<AlertName, Row>> = {
     when: 'brokers respond, but the exporter cannot read their state',
     title: () => 'unreadable cluster state',
     standsAlone: true,
-    otherwise: "Check the exporter's log and its ACLs.",
+    otherwise: "Check the exporter's log.",
   },
   KafkaHaCanaryNotWorking: {
     when: 'the canary cannot write because of its set-up',
@@ -378,7 +378,7 @@ function withoutFinding(alert: Alert, state: State): Wording {
     if (hasNoAccess) return { text: why, advice }
     return {
       text: why,
-      advice: isMetadataUnanswered(state) ? unansweredMetadataAdvice : "Check the exporter's log and its ACLs.",
+      advice: isMetadataUnanswered(state) ? unansweredMetadataAdvice : "Check the exporter's log.",
     }
   }
   return { text: by === undefined ? summary : `${capitalize(titleOf(alert))}.` }
