@@ -155,7 +155,7 @@ export function judge(view: View, history: History, now: Instant): Judgement {
   const canary = judgeCanary(history.canary, view, history, now)
 
   // The servers.
-  const quorums = judgeQuorums(history.quorums, view, liveness, now.mono)
+  const quorums = judgeQuorums(history.quorums, view, liveness, now.mono, nodesThatCannotStart(history))
   const sessions = liveSessions(history.sessions, view, brokers, now)
   const disks = judgeDisks(history.disks, brokers, now, history.lives)
   const exitCauses = exitCausesOf(history)
@@ -346,6 +346,12 @@ function marginsOf(
   const hasCombinedNode =
     history.mode === 'kraft' && history.quorums.kraft?.voters?.some((id) => view.knownBrokers.has(id)) === true
   return margins && limitedByVoters(margins, quorums.get('kraft'), hasCombinedNode)
+}
+
+function nodesThatCannotStart({ lives }: History): readonly number[] {
+  return [...lives.values()].flatMap(({ kind, state, nodeId }) =>
+    kind !== 'zookeeper' && state === 'cannot_start' ? (nodeId ?? []) : [],
+  )
 }
 
 function configRisksOf(view: View, { topology, racks, quorums }: History): Judgement['risks'] {

@@ -180,6 +180,8 @@ export interface BrokersUp {
   readonly isUp: (id: number) => boolean | undefined
   /** Id of a combined node -> the time (`mono` ms) at which its process was first seen to have exited or paused. */
   readonly exited: ReadonlyMap<number, number>
+  /** The nodes whose last start has failed. */
+  readonly cannotStart?: readonly number[]
 }
 
 /** Judges a KRaft quorum. `quorum` is undefined if the last responses are stale. */
@@ -247,7 +249,10 @@ function judgeDescribed(
   const fetching = new Set([...servingVoters(best, memory.logEnds, describedAt)].filter((id) => !exited.has(id)))
   const caughtUp = withoutLagging(fetching, best)
   const lagging = [...fetching].filter((id) => !caughtUp.has(id)).map(String)
-  const serving = countServing(caughtUp, best, memory, quorum, now)
+  // A voter that cannot start fetches for a moment during each attempt, which gives the quorum no margin.
+  const lasting = caughtUp.difference(new Set(brokers.cannotStart?.filter((id) => id !== best.leaderId)))
+  const counted = lasting.size >= majority ? lasting : caughtUp
+  const serving = countServing(counted, best, memory, quorum, now)
   const isLost = serving < majority && isShortfallCertain(evidence, best.voters.length - exited.size, majority)
   const available = serving >= majority ? true : isLost ? false : undefined
   const running = runningVoters(memory, quorum, brokers)
@@ -259,11 +264,11 @@ function judgeDescribed(
     servingVoters: isCounted ? serving : undefined,
     available: isPresumed ? undefined : available,
     failureMargin: isCounted ? consistentMargin(available, serving - majority) : undefined,
-    ...(isLost ? { leaderId: -1, lag: new Map(), absent: [] } : leadershipOf(best, caughtUp)),
+    ...(isLost ? { leaderId: -1, lag: new Map(), absent: [] } : leadershipOf(best, counted)),
     ...(lagging.length > 0 && { lagging }),
     ...(available === true && newDisks.length > 0 && { newDisks }),
     ...(!hasFetchTimes(best) && running === undefined && { isUnconfirmed: true }),
-    ...(serving < caughtUp.size && { isCountedByProbes: true }),
+    ...(serving < counted.size && { isCountedByProbes: true }),
     ...(isPresumed && { isPresumedAvailable: true }),
   }
 }

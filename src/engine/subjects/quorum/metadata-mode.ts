@@ -151,6 +151,7 @@ export function judgeQuorums(
   view: View,
   liveness: Liveness | undefined,
   now: number,
+  cannotStart: readonly number[] = [],
 ): QuorumVerdicts {
   const verdicts = new Map<QuorumKind, QuorumVerdict>()
   const independentEvidence = { configs: view.configs?.value, cutHosts }
@@ -160,6 +161,7 @@ export function judgeQuorums(
     const brokers = {
       ...brokersUp(view, liveness),
       exited: withPausedVoters(exited, kraft.voters, view, liveness, now),
+      cannotStart,
     }
     verdicts.set('kraft', judgeKraft(kraft, view.quorum?.value, brokers, now))
   }
