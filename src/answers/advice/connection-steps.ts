@@ -90,7 +90,7 @@ export const listenerWords: Words = (step, situation) => {
     instruction: `Count the connections of each client on ${targets} with ss or netstat.`,
     details: [
       'If they add up to max.connections, stop the client that leaks them, or raise the limit.',
-      'If the log has "Too many open files", raise the limit on file descriptors.',
+      'If the log has "Too many open files", stop the client with the most connections if it leaks them, and otherwise raise the limit on file descriptors.',
       reason !== 'hung'
         ? 'Otherwise check firewalls and the conntrack table, and try a client on another host.'
         : `Otherwise take a thread dump: ${hasOlderConnection ? 'network threads may be blocked' : 'the process may be paused or hung'}.`,

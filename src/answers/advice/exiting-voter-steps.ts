@@ -4,6 +4,7 @@ import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { quoteText } from '../../model/facts/log-errors.ts'
 import { capitalize, list } from '../../model/text/text.ts'
+import { metadataLogRepair } from './exit-text.ts'
 import type { Step, StepReason, StepTarget } from './recovery.ts'
 import { byNumber, targetsText, type Words } from './step-words.ts'
 
@@ -30,7 +31,14 @@ export function exitingVoterSteps(situation: Situation): readonly Step[] {
 }
 
 /** The reasons that describe only the point that an exiting voter has reached between a start and its next exit. */
-const phases: readonly StepReason[] = ['quorum', 'starting', 'catching_up', 'start_failed', 'fatal_error']
+const phases: readonly StepReason[] = [
+  'quorum',
+  'starting',
+  'catching_up',
+  'start_failed',
+  'short_lived',
+  'fatal_error',
+]
 
 /** Replaces the steps that would change with each start and exit of a voter with the step for its error. */
 export function withExitingVoters(situation: Situation, steps: readonly Step[]): readonly Step[] {
@@ -61,8 +69,11 @@ export function exitingVotersText(situation: Situation): string {
   return `${capitalize(list(names))} ${names.length === 1 ? 'keeps' : 'keep'} exiting with a fatal error.`
 }
 
-export const keepsExitingWords: Words = (step) => ({
-  clause: `fix the fatal error of ${targetsText(step)}`,
-  details: [`Afterwards, start ${byNumber(step, 'it', 'them')} unless a supervisor does.`],
-  cautions: [],
-})
+export const keepsExitingWords: Words = (step, situation) => {
+  const { details = [], cautions } = metadataLogRepair(step, situation)
+  return {
+    clause: `fix the fatal error of ${targetsText(step)}`,
+    details: [...details, `Afterwards, start ${byNumber(step, 'it', 'them')} unless a supervisor does.`],
+    cautions,
+  }
+}

@@ -3,7 +3,7 @@ import { withoutStartMs, lifecycleOf } from '../../engine/questions/servers/exit
 import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
-import { capitalize, durationText } from '../../model/text/text.ts'
+import { brokers, capitalize, durationText } from '../../model/text/text.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import { detailOf } from '../../engine/subjects/brokers/exit-causes.ts'
 
@@ -20,6 +20,18 @@ export function failureClause(situation: Situation, server: ServerName): string 
   if (why === undefined) return undefined
   if (state === 'cannot_start') return `cannot start: ${why}`
   return state === 'down' ? `exited: ${why}` : undefined
+}
+
+/** Says which of these brokers cannot start, and which are known to have exited. The steps quote the errors. */
+export function exitSentences(situation: Situation, ids: readonly number[]): readonly string[] {
+  const clauseOf = (id: number): string | undefined => {
+    const { state, outage } = lifecycleOf(situation, 'broker', id) ?? {}
+    if (state === 'cannot_start') return 'cannot start'
+    return state === 'down' && outage?.cause ? `exited: ${exitCauseText[outage.cause.cause]()}` : undefined
+  }
+  return [...Map.groupBy(ids, clauseOf)].flatMap(([clause, same]) =>
+    clause === undefined ? [] : `${capitalize(brokers(same))} ${clause}.`,
+  )
 }
 
 export function unloggedStartAdvice(server: ServerName): string {

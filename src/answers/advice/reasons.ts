@@ -16,7 +16,18 @@ import {
   quorumName,
   sessionAliveWords,
 } from './failover-text.ts'
-import { failedDirWords, loggedErrorText, outOfMemoryWords } from './exit-text.ts'
+import {
+  allocationWords,
+  failedDirWords,
+  failedStartWords,
+  fatalErrorWords,
+  loggedErrorText,
+  openFilesWords,
+  outOfMemoryWords,
+  quorumTimeoutWords,
+  repairWords,
+  shortLivedWords,
+} from './exit-text.ts'
 import { providerWords } from './managed-steps.ts'
 import {
   strayLogsWords,
@@ -67,9 +78,8 @@ interface Row {
   readonly words: Words
 }
 
-const lookAtPod =
-  (happened: string): Words =>
-  (step) => ({ clause: `check why the pod of ${targetsText(step)} ${happened}`, cautions: [] })
+const lookAtPod = (happened: string): Words =>
+  repairWords((server) => `find out why the pod of ${server} ${happened}, and fix that`)
 
 export const reasons: Readonly<Record<StepReason, Row>> = {
   ...migrationReasons,
@@ -306,6 +316,7 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
           ? 'Wait for the quorum to elect a leader.'
           : "Check the network between the quorum's servers: they answer, but cannot form a majority.",
       why: action === 'wait' ? 'A server has just returned.' : '',
+      details: action === 'wait' ? [] : ['If it works, check the list of voters in the configuration of each server.'],
       cautions: [],
     }),
   },
@@ -444,10 +455,11 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
   },
   wrong_disk: { why: 'The cluster id or broker id on the disk is not the expected one.', words: wrongIdsWords },
   out_of_memory: { why: 'The server ran out of memory.', words: outOfMemoryWords },
-  too_many_files: {
-    why: 'The server ran out of file descriptors.',
-    words: repairedBy((broker) => `raise the open file limit (ulimit -n) of ${broker}`),
+  allocation_refused: {
+    why: 'The operating system refused the server memory, a memory mapping or a thread.',
+    words: allocationWords,
   },
+  too_many_files: { why: 'The server ran out of file descriptors.', words: openFilesWords },
   no_rights: {
     why: 'The broker is not authorized in ZooKeeper.',
     words: repairedBy((broker) => `fix the ZooKeeper credentials or ACLs of ${broker}`),
@@ -458,45 +470,27 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
   },
   id_in_use: {
     why: 'The last start found the broker id registered, by the old session or by another process.',
-    words: (step) => ({ clause: `check that no other process has the id of ${targetsText(step)}`, cautions: [] }),
+    words: (step) => ({ clause: `make sure that no other process has the id of ${targetsText(step)}`, cautions: [] }),
   },
-  quorum_timeout: {
-    why: 'The last start ended because the broker could not register.',
-    words: (step, { judgement }) => {
-      const quorum = judgement.mode === 'kraft' ? 'the controllers, and that no other process has its id' : 'ZooKeeper'
-      return { clause: `check that ${targetsText(step)} can reach ${quorum}`, cautions: [] }
-    },
-  },
+  quorum_timeout: { why: 'The last start ended because the broker could not register.', words: quorumTimeoutWords },
   keeps_exiting: { why: 'Another start would end with the same error.', words: keepsExitingWords },
-  fatal_error: {
-    why: 'The server logged a fatal error before it exited.',
-    words: (step) => ({ clause: `read the fatal error of ${targetsText(step)}`, cautions: [] }),
-  },
+  fatal_error: { why: 'The server logged a fatal error before it exited.', words: fatalErrorWords },
+  short_lived: { why: 'The server exited soon after its last start.', words: shortLivedWords },
   oom_killed: {
     why: 'The kernel killed the container for lack of memory.',
-    words: (step) => ({
-      clause: `compare the heap of ${targetsText(step)} with the memory of its container and node`,
-      cautions: [],
-    }),
+    words: repairWords(
+      (server) => `give the container of ${server} more memory, or lower its heap`,
+      'The JVM needs memory besides its heap. If the node ran out of memory, raise the request too.',
+    ),
   },
   evicted: { why: 'Kubernetes evicted the pod.', words: lookAtPod('was evicted') },
   container_exit: { why: 'The container exited, and its log shows no cause.', words: lookAtPod('exited') },
   pod_waiting: { why: 'Kubernetes cannot start the container.', words: lookAtPod('is waiting') },
   start_interrupted: {
     why: 'Log recovery can take many minutes.',
-    words: (step) => ({
-      clause: `check whether a liveness probe or a start timeout stops ${targetsText(step)} too early`,
-      cautions: [],
-    }),
+    words: repairWords((server) => `make sure that no liveness probe or start timeout stops ${server} too early`),
   },
-  start_failed: {
-    why: 'The last start failed.',
-    words: (step) => ({
-      clause: `${step.action === 'repair' ? 'fix the' : 'look for a'} startup error in the log of ${targetsText(step)}`,
-      why: step.hasStartFailed === true ? '' : undefined,
-      cautions: [],
-    }),
-  },
+  start_failed: { why: 'The last start failed.', words: failedStartWords },
   not_writing: { why: 'The broker stopped writing to its log.', words: degradedWords('not_writing') },
   not_replicating: { why: 'The broker stopped fetching from its leaders.', words: degradedWords('not_replicating') },
   not_fetched_from: { why: 'Followers stopped fetching from the broker.', words: degradedWords('not_fetched_from') },

@@ -11,7 +11,7 @@ import { isUnreachableButRunning } from '../../engine/tracking/faults/connection
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { unusableAtStart } from '../../engine/questions/servers/certificates.ts'
-import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
+import { combinedVoters, controllerIdAt, kraftVoters } from '../../engine/questions/servers/controllers.ts'
 import {
   cannotStart,
   currentAttempt,
@@ -22,6 +22,7 @@ import {
 } from '../../engine/questions/servers/exits.ts'
 import { foreignControllers } from '../../engine/questions/servers/foreign-disks.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import { wasShortLived } from '../../engine/tracking/server-lifecycle/short-lived.ts'
 import { isNoResponse } from '../../engine/questions/servers/hosts.ts'
 import { isContradicted } from '../../engine/questions/servers/reachability.ts'
 import { brokerFailure, type Situation } from '../../engine/situation.ts'
@@ -138,6 +139,8 @@ export type StepReason =
   | 'no_majority'
   /** The same fatal error ends each process of this voter. */
   | 'keeps_exiting'
+  /** The server has exited soon after its last start, and no cause is known. */
+  | 'short_lived'
   /** The server is unresponsive, slow or stalled again and again. */
   | 'unstable'
   /** The server is stopped again and again, without a turn. */
@@ -276,7 +279,9 @@ export function recoverBrokers(
 ): readonly Step[] {
   if (ids.length === 0) return []
   const starting = ids.filter((id) => isStarting(situation, id))
-  if (starting.length >= needed) return waitForStart(situation, starting)
+  // If a broker's last start did not last, a supervisor's next one is no repair.
+  const relapsed = starting.filter((id) => wasShortLived(situation, 'broker', id))
+  if (starting.length >= needed) return [...repairsOf(situation, relapsed), ...waitForStart(situation, starting)]
   // These brokers are running, so they get a check instead of a start. Either the exporter cannot reach them, or they
   // reject its connection.
   const alive = ids.filter((id) => sessionStateOf(situation, id).sessionAlive)
@@ -290,7 +295,7 @@ export function recoverBrokers(
     ...(refusing.length > 0 ? [brokerStep('check_settings', refusing, 'refused')] : []),
   ]
   const chosen = withoutRepairIfEnough(situation, gone, needed)
-  const repairs = withOneRenewal(chosen.flatMap((id) => repairBeforeStart(situation, id) ?? []))
+  const repairs = repairsOf(situation, [...chosen, ...relapsed])
   const idle = chosen.filter((id) => !needsNoStart(situation, 'broker', id))
   return [...repairs, ...startSteps(situation, idle, reason, needed), ...checks]
 }
@@ -322,12 +327,21 @@ function reasonForSteps(situation: Situation, id: number): FailureReason | undef
   return cannotStart(situation, id) && (reason === 'hung' || reason === 'protocol') ? 'refused' : reason
 }
 
-/** Merges the renewals into one step, because the certificates of a cluster usually expire together. */
-function withOneRenewal(repairs: readonly Step[]): readonly Step[] {
-  const renewals = repairs.filter(({ action }) => action === 'renew_certificate')
-  if (renewals.length === 0) return repairs
-  const others = repairs.filter((step) => !renewals.includes(step))
-  return [brokerStep('renew_certificate', renewals.flatMap(idsOf), 'certificate_expired'), ...others]
+/** The causes that brokers usually share, so that one step repairs them all. */
+const sharedCauses: readonly StepReason[] = ['certificate_expired', 'too_many_files', 'quorum_timeout', 'short_lived']
+
+function repairsOf(situation: Situation, ids: readonly number[]): readonly Step[] {
+  const repairs = ids.flatMap((id) => repairBeforeStart(situation, id) ?? [])
+  const shared = sharedCauses.flatMap((reason) => {
+    const same = repairs.filter((step) => step.reason === reason)
+    const [first] = same
+    if (first === undefined) return []
+    const isAlike = same.every(
+      ({ error, hasStartFailed }) => error === first.error && hasStartFailed === first.hasStartFailed,
+    )
+    return { ...(isAlike && first), ...brokerStep(first.action, same.flatMap(idsOf), reason) }
+  })
+  return [...shared, ...repairs.filter(({ reason }) => !sharedCauses.includes(reason))]
 }
 
 const rejections: ReadonlySet<FailureReason | undefined> = new Set(['tls', 'auth', 'protocol'])
@@ -430,7 +444,7 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
   // session, and the other steps take care of both.
   const wasEarly = exit?.failedStartAt !== undefined && failedStart?.isEarly === true
   if (exit !== undefined && !isVaguer && !wasEarly) {
-    const action = exit.cause === 'disk_failed' ? failedDirAction(situation, id, exit.error) : repairOf(exit.cause)
+    const action = brokerRepairOf(situation, id, exit)
     return { ...brokerStep(action, [id], exit.cause), ...factsOf(exit) }
   }
   if (disk === undefined) {
@@ -438,15 +452,29 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
     // either. The step that resumes the broker says what to do if it is not paused.
     if (reasonForSteps(situation, id) === 'hung') return undefined
     if (fault !== undefined) return brokerStep('repair', [id], fault)
-    const isUnexplained = exit === undefined && cannotStart(situation, id)
-    return isUnexplained ? brokerStep('check_broker', [id], 'start_failed') : undefined
+    const reason = unexplainedExit(situation, 'broker', id)
+    return exit === undefined && reason !== undefined ? brokerStep('check_broker', [id], reason) : undefined
   }
   const reason = disk.state === 'full' ? 'disk_full' : 'disk_filling'
   return { ...brokerStep('make_room', [id], reason), detail: disk.path, lastFreeBytes: disk.usableBytes }
 }
 
+/** The reason to read a server's log before its next start, although no exit cause is known. */
+function unexplainedExit(situation: Situation, kind: Server['kind'], id: string | number): StepReason | undefined {
+  if (lifecycleOf(situation, kind, id)?.state === 'cannot_start') return 'start_failed'
+  return wasShortLived(situation, kind, id) ? 'short_lived' : undefined
+}
+
 function factsOf(exit: ServerExit): Pick<Step, 'detail' | 'error' | 'hasStartFailed'> {
   return { detail: exit.detail || undefined, error: exit.error, hasStartFailed: isFailedStart(exit.cause, exit) }
+}
+
+function brokerRepairOf(situation: Situation, id: number, { cause, error }: ServerExit): Action {
+  if (cause === 'disk_failed') return failedDirAction(situation, id, error)
+  // A voter whose start timed out while no quorum works has no controller to reach: the voters fail to elect a leader.
+  const isVoter = kraftVoters(situation)?.some((voter) => voter.id === id) === true
+  const hasQuorum = situation.judgement.quorums.get('kraft')?.available === true
+  return cause === 'quorum_timeout' && isVoter && !hasQuorum ? 'repair' : repairOf(cause)
 }
 
 function repairOf(cause: ExitCause): Action {
@@ -585,8 +613,12 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
     const { startingSince } = lifecycleOf(situation, kind, id) ?? {}
     return startingSince !== undefined && (idle.length === 0 || situation.at.mono - startingSince < maxVoterStartMs)
   })
+  const repairs = repairServers(situation, quorum)
+  const isRepaired = ({ id }: Server, { targets }: Step): boolean => targets.some((target) => target.id === id)
+  const relapsed = starting.filter(({ id }) => wasShortLived(situation, kind, id))
   if (starting.length >= missing)
     return [
+      ...repairs.filter((step) => relapsed.some((server) => isRepaired(server, step))),
       {
         action: 'wait',
         kind,
@@ -596,8 +628,6 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
       },
     ]
   const needed = missing - starting.length
-  const repairs = repairServers(situation, quorum)
-  const isRepaired = ({ id }: Server, { targets }: Step): boolean => targets.some((target) => target.id === id)
   const intact = idle.filter((server) => !repairs.some((step) => isRepaired(server, step)))
   const areEnough = intact.length >= needed
   const starts = groupsByAction(areEnough ? intact : idle, ({ reason }) => reason, needed).map(
@@ -630,13 +660,22 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
     const needed = isCertain === true ? targets.length : 1
     return { action: repairOf(exit.cause), kind, targets, needed, reason: exit.cause, ...factsOf(exit) }
   })
-  const unexplained = quorumServers(situation, quorum).filter(
-    ({ id }) =>
-      lifecycleOf(situation, kind, id)?.state === 'cannot_start' && causes.every(({ server }) => server.id !== id),
+  const unexplained = quorumServers(situation, quorum).filter(({ id }) =>
+    causes.every(({ server }) => server.id !== id),
   )
-  if (unexplained.length === 0) return repairs
-  const targets = targetsOf(situation, quorum, unexplained)
-  return [...repairs, { action: 'check_broker', kind, targets, needed: targets.length, reason: 'start_failed' }]
+  const looks = [...Map.groupBy(unexplained, ({ id }) => unexplainedExit(situation, kind, id))].flatMap(
+    ([reason, servers]): Step | readonly Step[] =>
+      reason === undefined
+        ? []
+        : {
+            action: 'check_broker',
+            kind,
+            targets: targetsOf(situation, quorum, servers),
+            needed: servers.length,
+            reason,
+          },
+  )
+  return [...repairs, ...looks]
 }
 
 /**

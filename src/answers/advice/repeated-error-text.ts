@@ -57,6 +57,7 @@ const symptoms: ReadonlySet<StepReason> = new Set([
   'no_majority',
   'starting',
   'start_failed',
+  'short_lived',
   'start_interrupted',
   'quorum_timeout',
   'wait_overdue',

@@ -5,6 +5,7 @@ import { unstableServers, type UnstableServer } from '../../engine/tracking/faul
 import { listHas } from '../../model/helpers/int-lists.ts'
 import { serverText } from '../../model/records/turns.ts'
 import { episodesClause } from '../incidents/episode-text.ts'
+import { serviceOutputText } from './exit-text.ts'
 import type { Step } from './recovery.ts'
 import { caution } from './sentences.ts'
 import { targetsText, type Words } from './step-words.ts'
@@ -61,6 +62,9 @@ export const unstableWords: Words = (step, situation) => {
 
 export const restartLoopWords: Words = (step) => ({
   instruction: `Find out what keeps stopping ${targetsText(step)}.`,
-  details: ['Look at the end of its log, and at its supervisor, liveness probe and configuration management.'],
+  details: [
+    'Look at the end of its log, and at its supervisor, liveness probe and configuration management.',
+    serviceOutputText,
+  ],
   cautions: [askFirst],
 })

@@ -21,6 +21,7 @@ export const exitCauseText: Readonly<Record<ExitCause, (detail?: string) => stri
   port_taken: withDetail('port already in use'),
   wrong_disk: () => 'the cluster id or broker id on its disk is not the expected one',
   out_of_memory: () => 'out of memory',
+  allocation_refused: () => 'the operating system refused it memory, a memory mapping or a thread',
   too_many_files: () => 'too many open files',
   no_rights: () => 'not authorized in ZooKeeper',
   wrong_setting: (message) => withoutPeriod(message) ?? 'invalid configuration',

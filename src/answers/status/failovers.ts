@@ -235,7 +235,7 @@ export function crashLoopText(
   const clause = `broker ${broker} has failed ${failures} times in ${span}${why === undefined ? '' : `, and cannot start (${why})`}.`
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
   const known = [lastCauseText(state, broker) ?? [], crashLoopPodText(state, broker, firstAt) ?? []].flat()
-  const search = `Look for the cause in the logs of broker ${broker} and its host${hint}.`
+  const search = `Look for the cause in the log and the service's output of broker ${broker}, and in its host's log${hint}.`
   const look = known.join(' ') || withQuote(search, state, [{ kind: 'broker', id: String(broker) }])
   return {
     text: capitalize(clause),

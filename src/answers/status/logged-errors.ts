@@ -98,7 +98,8 @@ function timeText(at: number, now: number): string {
 }
 
 const restartStep = 'It may have lost threads: fix the cause, then run may-stop and restart it.'
-const fileLimitStep = 'Compare its open files with its limit (ulimit -n).'
+const fileLimitStep =
+  'Look for a client that leaks connections (ss -tn), and compare its open files with its limit (ulimit -n).'
 
 /** The step for each known error of a server that still runs. The next steps cover a server that is down. */
 const steps: Readonly<Record<string, string>> = {

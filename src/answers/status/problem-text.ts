@@ -49,7 +49,7 @@ import { migrationSentence } from '../advice/migration-steps.ts'
 import { withEachCautionOnce } from '../advice/shared-cautions.ts'
 import { allBrokersText } from '../advice/step-words.ts'
 import { cannotStart } from '../../engine/questions/servers/exits.ts'
-import { missingStartText } from '../advice/lifecycle-text.ts'
+import { exitSentences, missingStartText } from '../advice/lifecycle-text.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
 import { absentVotersOf } from '../../engine/questions/servers/repeated-errors.ts'
 import { unstableClause } from '../advice/unstable-steps.ts'
@@ -135,9 +135,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       }
     }
     const areUnresponsive = steps.some(({ reason }) => reason === 'host_silent')
-    return {
-      text: areUnresponsive ? 'No broker answers: connections time out or find no route.' : 'No broker answers.',
-    }
+    const claim = areUnresponsive ? 'No broker answers: connections time out or find no route.' : 'No broker answers.'
+    return { text: [claim, ...exitSentences(situation, ids)] }
   },
   leaderless: (situation) => {
     const { text, count: number } = partitionsIn(situation, states.leaderless)

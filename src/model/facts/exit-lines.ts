@@ -15,6 +15,8 @@ export type ExitCause =
   | 'port_taken'
   | 'wrong_disk'
   | 'out_of_memory'
+  /** The operating system refused the JVM memory, a memory mapping or a thread. Free memory may be plentiful. */
+  | 'allocation_refused'
   | 'too_many_files'
   | 'no_rights'
   | 'wrong_setting'
@@ -33,7 +35,11 @@ export type ExitCause =
 export const causes: readonly (readonly [ExitCause, RegExp])[] = [
   ['disk_full', /No space left on device|Disk quota exceeded|not enough space on the disk/],
   ['too_many_files', /Too many open files/],
-  ['out_of_memory', /OutOfMemoryError|insufficient memory|^Could not reserve enough space/],
+  [
+    'allocation_refused',
+    /OutOfMemoryError: (?:Map failed|unable to create (?:new )?native thread)|insufficient memory|^Could not reserve enough space/,
+  ],
+  ['out_of_memory', /OutOfMemoryError/],
   ['port_taken', /(?:bind to ([\w.:[\]%-]{1,270}): )?Address already in use/],
   [
     'wrong_disk',
@@ -83,6 +89,9 @@ export const wrongDirectory =
 
 /** How the JVM reports SIGBUS. A start on a full disk gets it when it writes to a sparse index file, but so can a bad disk. */
 export const mappedFileFault = /a fault occurred in (?:a recent|an) unsafe memory access/
+
+/** How a KRaft server reports a record of its metadata log that it cannot apply. */
+export const badMetadataRecord = /Error loading metadata log record|Unable to apply \w+ record/
 
 const diskFault = /Input\/output error|Structure needs cleaning|I\/O device error|cyclic redundancy check/
 

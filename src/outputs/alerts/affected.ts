@@ -1,4 +1,5 @@
 /** Names the clients that the cluster's faults affect now, whether or not an alert fires for those faults yet. */
+import { haveAllBrokersExited } from '../../engine/questions/servers/exits.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import { brokers, fullList, nameText } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
@@ -53,7 +54,8 @@ function lostText(state: State): readonly string[] {
 function unavailableText(state: State, findings: readonly TypedFinding[]): string | undefined {
   const { reachable, health, stalledGroups = [], minIsrRaised, unreadable = 0 } = state.judgement
   const severityOf = (kind: FaultKind) => findings.find((finding) => finding.kind === kind)?.severity
-  if (severityOf('cluster_unreachable') === 'critical') return 'all clients, unless only the exporter is cut off'
+  if (severityOf('cluster_unreachable') === 'critical')
+    return haveAllBrokersExited(state) ? 'all clients' : 'all clients, unless only the exporter is cut off'
   if (reachable !== true || health === undefined) return notKnown
   const isShown = (kind: FaultKind): boolean => severityOf(kind) !== undefined
   const offline = topicsIn(state, withoutReads.filter(isShown))

@@ -132,12 +132,12 @@ java.lang.OutOfMemoryError: ${message}`,
     })
 
   it.each([
-    ['Java heap space', 'Give broker 3 more memory'],
-    ['Map failed', 'Check vm.max_map_count for broker 3'],
-    ['unable to create native thread', 'Check the thread limit'],
-  ])('is the cause of the exit that follows it: %s', (message, advice) => {
+    ['Java heap space', 'out of memory', 'Stop what fills the memory of broker 3, or give it more'],
+    ['Map failed', 'the operating system refused', 'Raise vm.max_map_count for broker 3'],
+    ['unable to create native thread', 'the operating system refused', 'Raise the thread limit'],
+  ])('is the cause of the exit that follows it: %s', (message, cause, advice) => {
     const store = without3(withError(message))
-    expect(nodesIn(store)).toContain('broker 3: exited: out of memory')
+    expect(nodesIn(store)).toContain(`broker 3: exited: ${cause}`)
     expect(adviceIn(store)).toContain(advice)
     expect(adviceIn(store)).toContain(`OutOfMemoryError: ${message}`)
   })
@@ -195,7 +195,7 @@ org.apache.zookeeper.server.quorum.QuorumPeerConfig$ConfigException: Error proce
     expect(adviceIn(store)).toContain(
       'The last start of zk1 failed: "Unable to load database on disk: java.io.EOFException".',
     )
-    expect(nodesIn(store)).toContain('ZooKeeper zk1:2181: cannot start: java.io.EOFException')
+    expect(nodesIn(store)).toContain('ZooKeeper zk1:2181: cannot start: Unable to load database on disk: java.io.EOF')
   })
 })
 
@@ -289,6 +289,8 @@ describe('a crash loop', () => {
   })
 
   it('points to the logs if no cause is known', () => {
-    expect(crashLoopText(run, without3().state).advice).toMatch(/^Look for the cause in the logs of broker 3/)
+    expect(crashLoopText(run, without3().state).advice).toMatch(
+      /^Look for the cause in the log and the service's output of broker 3/,
+    )
   })
 })

@@ -148,7 +148,7 @@ describe('while all servers are up', () => {
   })
 
   it('adds the name and the step of a known error', () => {
-    expect(statusWith(outOfMemory).advice).toMatch(/^The JVM ran out of memory\. .*run may-stop/)
+    expect(statusWith(outOfMemory).advice).toMatch(/^The JVM could not allocate memory.*\. .*run may-stop/)
   })
 
   it('keeps a fatal line and a repeated error in a flood of distinct errors', () => {

@@ -4,8 +4,12 @@ import { analyzeFiles, analyzeInput, run } from '../../../testbed/exporter/analy
 
 // Shortened logs of Kafka 4.4.0 and 3.9.1. Each server is started twice while it runs, is stopped, and fails to start twice.
 it.each<[logs: string, title: string, second: string]>([
-  ['combined-node combined-peer', 'Broker 1 stopped cleanly, then failed to start: Found', 'already in use'],
-  ['kraft-broker', 'Broker 1 stopped cleanly, then failed to start: Found', '.lock'],
+  [
+    'combined-node combined-peer',
+    'Broker 1 stopped cleanly, then failed to start: Error starting LogManager: Found',
+    'already in use',
+  ],
+  ['kraft-broker', 'Broker 1 stopped cleanly, then failed to start: Error starting LogManager: Found', '.lock'],
   ['controller', 'Controller 102 stopped cleanly, then failed to start: Invalid value', '.lock'],
   ['zookeeper-broker', 'Broker 1 stopped cleanly, then failed to start: Found', '.lock'],
   ['zookeeper', 'ZooKeeper server 2 went down, then failed to start', 'already in use'],

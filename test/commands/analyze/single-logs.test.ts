@@ -48,7 +48,7 @@ ${line(40, 'INFO [KafkaServer id=2] started')}`,
       'the JVM fails to start, next to another container',
       `zookeeper_1  | 2018-07-17 03:51:34,565 [myid:] - INFO  [main:NIOServerCnxnFactory@89] - binding to port 0.0.0.0/0.0.0.0:2181
 kafka_1      | # There is insufficient memory for the Java Runtime Environment to continue.`,
-      'An unidentified broker failed to start: out of memory',
+      'An unidentified broker failed to start: the operating system refused it memory, a memory mapping or a thread',
     ],
   ])('%s', async (_, text, title) => {
     expect(await titles(text)).toEqual([title])
@@ -301,7 +301,7 @@ it.each([
 
 it.each([
   ['Kafka server is still starting up, cannot shut down!', 'failed to start: a signal ended its start'],
-  ['The scheduler is broken', 'exited: The scheduler is broken'],
+  ['The scheduler is broken', 'exited: Fatal error during KafkaServer shutdown: The scheduler is broken'],
 ])('without the lines of the start, a shutdown that fails with "%s" is reported as "%s"', async (reason, title) => {
   const log = [
     line(3, 'INFO Terminating process due to signal SIGTERM'),

@@ -112,7 +112,7 @@ it('quotes the repeated error of a start that timed out, and not its cancellatio
   expect(statusWith(store, repeated(wrongPassword, 5, 18)).advice).toMatch(/^Start broker 3.*Invalid username/)
   const { findings } = statusWith(store, repeated(wrongPassword, 5, 18) + repeated(fatal, 19))
   expect(steadyAdviceOf(store.state)).toMatch(
-    /^Check that broker 3 can reach ZooKeeper.*repeats: .*Invalid username or password/,
+    /^Make sure that broker 3 can reach ZooKeeper.*repeats: .*Invalid username or password/,
   )
   expect(findings.map(({ text, advice }) => text + advice).join()).not.toContain('Cancellation')
 })

@@ -56,7 +56,7 @@ function exhausted(
   const once = { by: [], withinMs: 1_000 } as const
   return {
     [`${name}_oom`]: fatal.critical(
-      'The JVM ran out of memory.',
+      'The JVM could not allocate memory, a memory mapping or a thread.',
       [
         ...memory,
         ...exceptionWith('<reason:OutOfMemoryError.{0,200}>'),

@@ -4,16 +4,10 @@ import { type ServerExit } from '../../../engine/subjects/brokers/exit-causes.ts
 import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 
-/** The line's message and its exception, as in `Unable to load database on disk (java.io.EOFException)`. */
-export function errorTextOf(event: TimedEvent): string {
-  const message = messageOf({ ...event, fields: {} })
-  return event.fields.reason === undefined ? message : `${message} (${messageOf(event)})`
-}
-
 /** The first exception for which Kafka took a log directory offline. */
 export function directoryExceptionIn(lines: readonly TimedEvent[]): string | undefined {
   const error = lines.find(({ event, fields }) => event === 'kafka_logdir_error' && fields.reason !== undefined)
-  return error && messageOf(error)
+  return error && messageOf({ ...error, text: error.fields.reason ?? '' })
 }
 
 /**

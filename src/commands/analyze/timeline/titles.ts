@@ -2,7 +2,7 @@
 import type { ProcessOutage } from './process-outages.ts'
 import { hostOf, type ProcessResolver } from './processes.ts'
 import { exitLinesOf, type ExplainedOutage } from './causes.ts'
-import { describeExitCause, errorTextOf } from './error-text.ts'
+import { describeExitCause } from './error-text.ts'
 import { recordedExitCause } from './exporter.ts'
 import type { OutageGroup } from './groups.ts'
 import type { How, LoggedFailover, ProcessFailure, Order, FailoverPhase, PhaseName } from './types.ts'
@@ -77,7 +77,7 @@ function fatalTextOf(
   const exit = exitCauseIn(lines)
   const hasName = exit !== undefined && exit.cause !== 'start_failed' && exit.cause !== 'fatal_error'
   if (process.role === 'zookeeper' && exit?.cause === 'start_failed')
-    return `failed to start: ${errorTextOf(fatalErrors[0] ?? last)}`
+    return `failed to start: ${messageOf(fatalErrors[0] ?? last)}`
   const explained = fatalErrors.find(({ fields }) => fields.reason !== undefined)
   const message = explained && messageOf(explained)
   const isDisk = fatalErrors.some(({ event }) => event === 'kafka_logdirs_all_failed')

@@ -29,6 +29,12 @@ export function exitOfServer(known: Known, kind: ServerLifecycle['kind'], id: st
 
 export const exitOfBroker = (known: Known, id: number): ServerExit | undefined => exitOfServer(known, 'broker', id)
 
+/** Whether each broker's log, disks or pod show its exit. A fault in the exporter's own network cannot fake that. */
+export function haveAllBrokersExited(situation: Situation): boolean {
+  const ids = [...situation.judgement.brokers.keys()]
+  return ids.length > 0 && ids.every((id) => exitOfBroker(situation, id) !== undefined)
+}
+
 export const isStarting = (known: Known, id: number): boolean => lifecycleOf(known, 'broker', id)?.state === 'starting'
 
 export const cannotStart = (known: Known, id: number): boolean =>

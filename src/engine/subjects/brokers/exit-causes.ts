@@ -121,12 +121,17 @@ export const noEvidence: ExitEvidence = { dirErrors: [] }
 export const isShuttingDown = ({ shutdown }: ExitEvidence): boolean =>
   shutdown !== undefined && shutdown.until === undefined
 
+/** The causes that mean that the process has run out of a resource. Their names say what to repair, even without a quote. */
+export const exhaustionCauses: readonly ExitCause[] = ['out_of_memory', 'allocation_refused', 'too_many_files']
+
 /**
- * The logged exit cause of a server whose probe fails with `reason`. If the port is closed, an OutOfMemoryError counts
+ * The logged exit cause of a server whose probe fails with `reason`. If the port is closed, an exhausted resource counts
  * without a fatal line, because it can keep the JVM from writing one.
  */
 export function loggedExit({ exit, clue }: ExitEvidence, reason: FailureReason | undefined): ServerExit | undefined {
-  return exit ?? (clue?.cause === 'out_of_memory' && isPortClosed(reason) ? clue : undefined)
+  return (
+    exit ?? (clue !== undefined && exhaustionCauses.includes(clue.cause) && isPortClosed(reason) ? clue : undefined)
+  )
 }
 
 export function diskExitCause(disks: readonly DiskProblem[], id: number): ServerExit | undefined {

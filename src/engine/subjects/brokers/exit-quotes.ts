@@ -14,6 +14,9 @@ const maxFullLength = 400
 const onlyExit =
   /Fatal error during \w+ startup|^Exiting Kafka|^Unexpected exception, exiting|fatal fault: caught exception|^Exception in thread "main"/
 
+/** The start of a line that only names the server, or says that the error is fatal. */
+const emptyPrefix = /^(?:Encountered fatal fault:|\[\w+ (?:id|nodeId)=\d+\]) /
+
 /**
  * Cleans log text for display. Backticks are replaced, because in alerts and reports they mark the exporter's own
  * commands.
@@ -30,18 +33,16 @@ export function quoteOf(chain: readonly string[], maxLength: number): string {
     .reduce((outer, inner) => `${outer.replace(/\.$/, '')}: ${inner}`)
 }
 
-/** The short quote: the distinct messages of an error's exceptions, or the log line if there is no exception. */
-export function messageOf({ fields: { reason }, text, causes = [] }: LogEvent): string {
-  return quoteOf(reason === undefined ? [text] : [reason, ...causes], maxShortLength)
+/** The log line, if it adds information, followed by the messages of its exceptions. */
+export function errorOf({ fields: { reason, name }, text, causes = [] }: LogEvent, maxLength = maxFullLength): string {
+  if (reason === undefined) return quoteOf([text], maxLength)
+  const namesSameFile = name !== undefined && text.endsWith(` file ${name}`) && reason.includes(name)
+  const line = onlyExit.test(text) || namesSameFile ? [] : [text.replace(emptyPrefix, '')]
+  return quoteOf([...line, reason, ...causes], maxLength)
 }
 
-/** The full quote: the log line, if it adds information, followed by the messages of its exceptions. */
-export function errorOf({ fields: { reason, name }, text, causes = [] }: LogEvent): string {
-  if (reason === undefined) return quoteOf([text], maxFullLength)
-  const namesSameFile = name !== undefined && text.endsWith(` file ${name}`) && reason.includes(name)
-  const line = onlyExit.test(text) || namesSameFile ? [] : [text]
-  return quoteOf([...line, reason, ...causes], maxFullLength)
-}
+/** The short quote. It has the same parts as the full one, each cut to a fair share of the length. */
+export const messageOf = (event: LogEvent): string => errorOf(event, maxShortLength)
 
 /**
  * Whether a quote from `errorOf` contains this exception's message, even if the quote cuts off the end of the message.

@@ -15,8 +15,9 @@
  * | is silent   | its session or vote is the old process's         | stopping     |                                  |
  * | is silent   |                                                  | down         |                                  |
  *
- * A start that came too early, without a quorum or before the old session expired, needs no repair. The next attempt
- * after it is therefore `starting`. A pod that cannot be run is `cannot_start` for as long as Kubernetes reports that.
+ * A start that came too early, before the other servers of the quorum or before the old session expired, needs no
+ * repair. The next attempt after it is therefore `starting`. A pod that cannot be run is `cannot_start` for as long as
+ * Kubernetes reports that.
  */
 import type { PodReport } from '../../../model/facts/pod-state.ts'
 import type { Instant } from '../../../model/time/instant.ts'
@@ -60,6 +61,8 @@ export interface ServerOutage {
   readonly stop?: 'clean' | 'presumed_clean' | 'unclean' | undefined
   /** Whether `stop` is final, because it is too late for any evidence of a clean stop to arrive. */
   readonly isStopSettled?: boolean | undefined
+  /** The log has shown a signal to stop. */
+  readonly wasSignalled?: boolean
   readonly attempt?: StartAttempt | undefined
   /** A new start has followed a failed one, so a supervisor may start the server again at any time. */
   readonly isRetried?: boolean
@@ -126,7 +129,8 @@ export interface UnresponsiveServer extends Pick<ServerLifecycle, 'kind'> {
   readonly isReregistered?: boolean
   /** Kafka does not list the broker, or writes wait for it. */
   readonly isMissed?: boolean
-  readonly isQuorumLost: boolean
+  /** The quorum is lost, and that is not this server's fault. */
+  readonly lacksQuorum: boolean
   readonly mayHaveOldSession?: boolean
 }
 
@@ -197,6 +201,7 @@ function nextOutage(unresponsive: UnresponsiveServer, now: Instant): ServerOutag
     hasExited: before.hasExited === true || unresponsive.isPortClosed,
     stop: unresponsive.stop,
     isStopSettled: unresponsive.isStopSettled,
+    wasSignalled: before.wasSignalled === true || log.phase === 'stopping',
     attempt: before.attempt,
     hasFailed: before.hasFailed === true || hasCause || failedStart !== undefined || hasFailedAgain,
     cause,
@@ -247,18 +252,18 @@ function newFailedStart(
   unresponsive: UnresponsiveServer,
   now: Instant,
 ) {
-  const { isQuorumLost, mayHaveOldSession = false } = unresponsive
+  const { lacksQuorum, mayHaveOldSession = false } = unresponsive
   const id = cause?.failedStartAt
   if (id === undefined) {
     const hasDied = hasClosedAgain(unresponsive) && unresponsive.log.phase !== 'interrupted'
     const { retriedAt = before.retriedAt } = unresponsive.log
     const isFollowedByStart = retriedAt !== before.retriedAt && before.failedStart?.isEarly !== false
     // Only a broker's start can fail by coming too early, because a voter waits for its quorum without exiting.
-    const isEarly = unresponsive.kind === 'broker' && (isQuorumLost || mayHaveOldSession)
+    const isEarly = unresponsive.kind === 'broker' && (lacksQuorum || mayHaveOldSession)
     return hasDied || isFollowedByStart ? { id: now.wall, isEarly } : undefined
   }
   const wasEarly = before.failedStart?.id === id && before.failedStart.isEarly
-  const isEarly = cause?.cause === 'quorum_timeout' ? isQuorumLost : cause?.cause === 'id_in_use' && mayHaveOldSession
+  const isEarly = cause?.cause === 'quorum_timeout' ? lacksQuorum : cause?.cause === 'id_in_use' && mayHaveOldSession
   return { id, isEarly: wasEarly || isEarly }
 }
 

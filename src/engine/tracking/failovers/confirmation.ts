@@ -25,7 +25,7 @@
  * |  3 | the server is back                                             | `improbable`                               |
  * |  4 | the period lasts, or ended less than 30 s ago                  | `unwitnessed`; all brokers back: as row 3  |
  * |    | **A broker**                                                   |                                            |
- * |  5 | Kafka has deregistered it                                      | `confirmed`                                |
+ * |  5 | Kafka has deregistered it, or its exit cause is known          | `confirmed`                                |
  * |  6 | `one_sided`, and back with current metadata                    | `refuted` if `haveTakenOver`, or else      |
  * |    |                                                                | `confirmed`                                |
  * |  7 | `one_sided`                                                    | unchanged                                  |
@@ -178,7 +178,7 @@ function ofBroker(member: FailedServer, { members }: Failover, situation: Situat
   const isBackInMetadata = isBack && (isMetadataCurrent(situation) || member.overAt !== undefined)
   const hangs = member.lastReason === 'hung' && !wasAlive && !isBack
 
-  if (member.givenUpAt !== undefined) return 'confirmed' // 5
+  if (member.givenUpAt !== undefined || member.reason !== undefined) return 'confirmed' // 5
   if (last === 'one_sided' && isBackInMetadata) return haveTakenOver(members, situation) ? 'refuted' : 'confirmed' // 6
   if (last === 'one_sided') return last // 7
   if (isNoticedByKafka(member, failedAlike(member, members), situation))

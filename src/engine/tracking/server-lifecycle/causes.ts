@@ -2,9 +2,10 @@
  * Relates the followed logs to the servers, and finds why a server is down. A log may lack its server's id, and the
  * exporter may not know the id of a ZooKeeper server, so they are also matched by elimination.
  */
+import { basename } from 'node:path'
 import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
-import { diskExitCause, loggedExit } from '../../subjects/brokers/exit-causes.ts'
+import { diskExitCause, exhaustionCauses, loggedExit } from '../../subjects/brokers/exit-causes.ts'
 import type { ServerOutage, OwnCause } from '../../subjects/server-lifecycle/lifecycle.ts'
 import {
   evidenceSince,
@@ -43,7 +44,8 @@ export function ownCauseOf(server: Process, log: LogEvidence, situation: Situati
 /**
  * The exit causes in the logs that name no known server. Such a cause is uncertain unless there is a log for each
  * server that may have written it. Example: if two ZooKeeper servers of unknown myid are down, one log with a full disk
- * is an uncertain cause for both. Two such logs, with different ids, explain both.
+ * is an uncertain cause for both. Two such logs explain both, if they have different ids or are each a server's file
+ * of the same name.
  */
 export function inferredCauses(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, OwnCause> {
   const down = servers.filter(({ outage }) => outage !== undefined)
@@ -53,15 +55,19 @@ export function inferredCauses(servers: readonly Followed[], situation: Situatio
       loggedExit(evidenceSince(withoutNewLaunchErrors(log, launchedUntil), returnedAt, respondedAt), reason)
     const writers = down.filter((server) => mayHaveWritten(server, log, situation) && exitOf(server) !== undefined)
     const exit = writers[0] && exitOf(writers[0])
-    return exit === undefined ? [] : [{ exit, writers, id: log.id }]
+    return exit === undefined ? [] : [{ exit, writers, id: log.id, fileName: basename(log.lines[0]?.event.file ?? '') }]
   })
   const alike = Map.groupBy(found, ({ exit, writers }) =>
-    [exit.cause, exit.detail, ...writers.map(({ id }) => id)].join(),
+    [exit.cause, exhaustionCauses.includes(exit.cause) ? '' : exit.detail, ...writers.map(({ id }) => id)].join(),
   )
   const causes = new Map<Followed, OwnCause>()
   for (const group of alike.values()) {
-    const logCount = Math.max(1, new Set(group.flatMap(({ id }) => id ?? [])).size)
-    for (const { exit, writers } of group) {
+    const namesakes = [...Map.groupBy(group, ({ fileName }) => fileName).values()].map(({ length }) => length)
+    const logCount = Math.max(...namesakes, new Set(group.flatMap(({ id }) => id ?? [])).size)
+    // Quote no line if the logs differ, because it is not known which server has written which.
+    const isQuotable = group.every(({ exit }) => exit.detail === group[0]?.exit.detail)
+    for (const { exit: logged, writers } of group) {
+      const exit = isQuotable ? logged : { ...logged, detail: '', error: undefined }
       const isUncertain = logCount < writers.length
       for (const server of writers) causes.set(server, { exit, isInferred: true, isUncertain })
     }

@@ -1,5 +1,8 @@
 /** What the probes, the sessions and the quorum show of a server that does not respond. */
-import { controllerIdAt } from '../../questions/servers/controllers.ts'
+import { lostQuorum } from '../../questions/quorum/proof.ts'
+import { controllerIdAt, kraftVoters } from '../../questions/servers/controllers.ts'
+import { outageOf } from '../../questions/servers/exits.ts'
+import type { Process } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
@@ -21,6 +24,20 @@ export function brokerEvidence(id: number, outage: ServerOutage, moment: Situati
     isMissed: hasFailedAgain(id, moment),
     mayHaveOldSession: mayHaveOldSession(id, outage, moment),
   } as const
+}
+
+/**
+ * Whether a lost quorum excuses a failed start of this server. A voter is excused only while another voter is down and
+ * has not waited for the quorum in vain too. Otherwise voters with a wrong setting would excuse each other forever.
+ */
+export function lacksQuorum({ nodeId }: Process, situation: Situation): boolean {
+  const lost = lostQuorum(situation)
+  const voters = lost === 'kraft' ? (kraftVoters(situation) ?? []) : []
+  if (!voters.some(({ id }) => id === nodeId)) return lost !== undefined
+  return voters.some(({ id }) => {
+    const outage = id === nodeId ? undefined : outageOf(situation, 'controller', id)
+    return outage !== undefined && outage.failedStart?.isEarly !== true && outage.cause?.cause !== 'quorum_timeout'
+  })
 }
 
 /**

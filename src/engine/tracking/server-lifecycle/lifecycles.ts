@@ -5,7 +5,6 @@ import { accessTo } from '../../questions/log-files.ts'
 import { controllerReach, kraftVoters } from '../../questions/servers/controllers.ts'
 import { podOfServer, podReportsOf } from '../../questions/servers/pod-causes.ts'
 import { ownLogOf, allProcesses, failedServersOf, type Process } from '../../questions/servers/processes.ts'
-import { lostQuorum } from '../../questions/quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 import { isPortClosed, isRunningUnreachable } from '../../subjects/brokers/brokers.ts'
 import { noEvidence } from '../../subjects/brokers/exit-causes.ts'
@@ -27,7 +26,7 @@ import {
   type ServerLog,
 } from '../../subjects/server-lifecycle/server-logs.ts'
 import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
-import { brokerEvidence } from './evidence.ts'
+import { brokerEvidence, lacksQuorum } from './evidence.ts'
 import { brokerStop, isStopSettled, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
 
@@ -159,7 +158,7 @@ function evidenceOf(
     podReport: podReportOf(server, outage, situation),
     isLogReadable: logAccess !== 'unreadable',
     isPortClosed: isPortClosed(server.reason),
-    isQuorumLost: lostQuorum(situation) !== undefined,
+    lacksQuorum: lacksQuorum(server, situation),
     ...(kind === 'broker'
       ? {
           ...brokerEvidence(Number(id), outage, situation),

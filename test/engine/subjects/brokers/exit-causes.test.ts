@@ -68,7 +68,7 @@ const recorded = [
     'its disk belongs to another cluster, 4.1.1: it keeps running, but the quorum rejects it',
     `10:00:00 ERROR [RaftManager id=2] Unexpected error INCONSISTENT_CLUSTER_ID in VOTE response: InboundResponse(correlationId=2) (org.apache.kafka.raft.KafkaRaftClient)`,
     'wrong_disk',
-    'INCONSISTENT_CLUSTER_ID',
+    'Unexpected error INCONSISTENT_CLUSTER_ID in VOTE response: InboundResponse(correlationId=2)',
   ],
   [
     'its disk belongs to another broker, 2.6.0',
@@ -96,7 +96,7 @@ const recorded = [
     `10:00:00 ERROR Encountered fatal fault: Error starting LogManager (org.apache.kafka.server.fault.ProcessTerminatingFaultHandler)
   java.lang.OutOfMemoryError: Java heap space`,
     'out_of_memory',
-    'OutOfMemoryError: Java heap space',
+    'Error starting LogManager: OutOfMemoryError: Java heap space',
   ],
   [
     'the JVM terminates it on an OutOfMemoryError',
@@ -208,7 +208,7 @@ describe('a failed start', () => {
   java.nio.file.AccessDeniedException: /data/.lock
 10:00:00 ERROR Shutdown broker because all log dirs in /data have failed (kafka.log.LogManager)`,
       'start_failed',
-      'AccessDeniedException: /data/.lock',
+      'Disk error while locking directory /data: AccessDeniedException: /data/.lock',
     ],
     [
       `09:00:10 ERROR Uncaught exception in thread 'kafka-scheduler-3': (org.apache.kafka.common.utils.KafkaThread)

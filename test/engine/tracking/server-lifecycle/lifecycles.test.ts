@@ -293,7 +293,7 @@ describe.each(['zookeeper', 'kraft'] as const)('with %s', (mode) => {
   it('a signal during each start suggests a liveness probe, and does not explain the earlier crash', () => {
     const cluster = interruptsStart(interruptsStart(crashes(running(mode))))
     expect(rowOf(cluster)).toBe('cannot start: a signal ended its start')
-    expect(statusIn(cluster).advice).toContain('a liveness probe or a start timeout')
+    expect(statusIn(cluster).advice).toContain('no liveness probe or start timeout')
     expect(lossOf(cluster)).toMatchObject({ cause: 'crash', reason: 'start_interrupted' })
   })
 })
