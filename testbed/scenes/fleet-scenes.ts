@@ -25,6 +25,7 @@ export function fleetOf(clusters: readonly FleetCluster[], changes: Partial<Flee
     clock: () => ({ wall: Math.max(0, ...clusters.map((cluster) => cluster.now())), mono: 0 }),
     reload: undefined,
     runbook: '# Runbook\n\n## KafkaDown\n\nStart it.',
+    manual: new Map([['README.md', '# Manual']]),
     onError: () => undefined,
     ...changes,
   }

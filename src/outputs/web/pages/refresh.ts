@@ -92,7 +92,7 @@ function removeAndAdvance(node) {
 function successorOf(element, cardId) {
   const href = hrefOf(element)
   if (element.id || !href) return document.getElementById(element.id)
-  const selector = 'a[href="' + CSS.escape(href) + '"]'
+  const selector = 'a[href=' + CSS.escape(href) + ']'
   return document.getElementById(cardId)?.querySelector(selector) ?? document.querySelector(selector)
 }
 

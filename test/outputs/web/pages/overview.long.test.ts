@@ -178,8 +178,8 @@ describe('a large cluster', () => {
   const size = { brokers: 12, topics: { a: 120, b: 12, c: 12, d: 12, e: 12 } }
   const crashed = (): Promise<string> => get(played((cluster) => cluster.kill(2).run(20), size))
 
-  it('marks the brokers that must not stop', async () => {
-    const html = await crashed()
+  it('marks the brokers that must not stop, once the quiet minute has passed', async () => {
+    const html = await get(played((cluster) => cluster.kill(2).run(80), size))
     const marked = [...html.matchAll(/stop-no" title="Broker (\d+): up, do not stop"/g)].map(([, id]) => Number(id))
     expect(marked.sort((a, b) => a - b)).toEqual([1, 3, 4, 12])
     expect(cardOf(html, 'nodes')).toContain('do not stop : 4 brokers may stop : 7 brokers')
