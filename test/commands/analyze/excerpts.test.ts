@@ -143,7 +143,7 @@ describe('a ZooKeeper server', () => {
     quorum(second, 'ERROR Unable to load database on disk'),
     'java.io.EOFException',
   ]
-  const why = 'failed to start: Unable to load database on disk (java.io.EOFException)'
+  const why = 'failed to start: Unable to load database on disk: java.io.EOFException'
   const identified = quorum(0, 'INFO Closing the connection to 2, my id = 1')
   it.each<[reason: string, lines: string[], titles: string[]]>([
     ['fails to start twice', [identified, ...failedStart(20), ...failedStart(40)], [`ZooKeeper server 1 ${why}`]],
