@@ -136,7 +136,7 @@ const rows: Readonly<Record<AlertName, Row>> = {
     title: (broker, path) => `offline log directory ${path} on ${broker}`,
   },
   KafkaDiskAlmostFull: {
-    when: 'a volume will fill within an hour, by its growth in the last 15 minutes and in the last 2',
+    when: 'a volume will fill within 15 minutes, or within an hour and is unusually full, by its growth in the last 10 minutes',
     title: (broker, path) => `almost full disk for ${path} on ${broker}`,
   },
   KafkaDiskFullSoon: {

@@ -11,7 +11,7 @@
  */
 import { driverOf, type Driver } from './driver.ts'
 import type { SpaceHistory, SpaceSample } from './space-history.ts'
-import { durationOf, grossRate, netRate, withMaxRate, type Point } from './trend.ts'
+import { comesInBatches, durationOf, grossRate, netRate, withMaxRate, type Point } from './trend.ts'
 
 export interface DiskForecast extends Driver {
   /** From the time of the poll. */
@@ -23,8 +23,8 @@ export interface DiskForecast extends Driver {
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000]
 
 /**
- * The least history that shows a trend. Kafka deletes old segments every 5 minutes (`log.retention.check.interval.ms`),
- * and their files a minute later. The 10 s allow for irregular polls.
+ * The least history that shows a trend, which is one cycle of retention: Kafka deletes old segments every 5 minutes
+ * (`log.retention.check.interval.ms`), and their files a minute later. The 10 s allow for irregular polls.
  */
 const minTrendMs = 6 * minute - 10_000
 /** The hours over which slow growth is measured. */
@@ -48,13 +48,15 @@ function isCritical({ room, total, usualLow }: Volume, rate: number, slack: numb
 }
 
 /**
- * The growth of the last minutes, in bytes per ms. No rate exceeds that of the writes in the last 2 minutes, so each is
- * 0 once those have stopped. Over 5 or 10 minutes, a volume that retention keeps steady does not grow.
+ * The growth of the last minutes, in bytes per ms. No rate exceeds that of the current writes, so each is 0 once those
+ * have stopped for 2 minutes, or for 10 if they come in batches. Over 5 or 10 minutes, a volume that retention keeps
+ * steady does not grow.
  */
 function ratesOf(points: readonly Point[]): Readonly<Record<'last10' | 'last5' | 'earlier5', number>> {
-  const writes = grossRate(points, 2 * minute)
-  // A burst that has ended says nothing about the next minutes.
-  const usual = withMaxRate(points, 2 * writes)
+  const isBatched = comesInBatches(points)
+  const writes = grossRate(points, (isBatched ? 10 : 2) * minute)
+  // A single burst that has ended says nothing about the next minutes.
+  const usual = isBatched ? points : withMaxRate(points, 2 * writes)
   const rateOf = (ms: number, skippedMs = 0): number => Math.min(writes, netRate(usual, ms, skippedMs))
   // A shorter series would count a part of a retention cycle.
   const longMs = durationOf(points) < 10 * minute ? 5 * minute : 10 * minute
@@ -76,7 +78,8 @@ export function forecastOf(
   const usualLow = Math.min(...history.lows.filter((low) => at - low.at > 2 * hour).map(({ free }) => free))
   const volume: Volume = { room, total: totalBytes ?? 0, usualLow }
   const slack = before === undefined ? 1 : hysteresis
-  const isBelowUsual = room < usualLow * (before === undefined ? lowTolerance : 1)
+  // A volume that was all but full was rescued by an operator, so that low excuses no later growth.
+  const isBelowUsual = usualLow < volume.total / 20 || room < usualLow * (before === undefined ? lowTolerance : 1)
   const forecast = (rate: number, pages = false, driver = driverOf(history, rate, fits)): DiskForecast => ({
     ...driver,
     fullInMs: room / rate,
@@ -97,15 +100,16 @@ export function forecastOf(
   // A flood that has just begun is faster than its average of 10 minutes, so its time comes from the last 5.
   if (pages || isSoon) return forecast(Math.max(rate, last5), pages)
 
-  // A tool that moves partitions in batches reveals only the end of each batch. Each may be the last, so none pages.
+  // A tool that moves partitions in batches reveals only the end of the current batch. Added replicas raise a warning
+  // and never a page, because each batch may be the last.
   const addedRate = lastingRate(history.recent.map((each) => ({ at: each.at, level: each.free - (each.toCopy ?? 0) })))
   if (hasTrend && isBelowUsual && addedRate > 2 * rate && room < addedRate * slack * 30 * minute)
     return forecast(addedRate, false, { driver: 'new_replicas', topics: [] })
 
-  // Slow growth must show in the last hour and in the hours before, and writes must go on. It is trusted for four times
-  // as long as it was watched.
+  // Slow growth must show in the last hour and in the hours before, and writes must go on. The forecast looks ahead
+  // at most four times as long as the volume was watched.
   const aheadMs = Math.min(day, 4 * durationOf(lows))
-  const lastHour = Math.min(netRate(lows, hour), grossRate(recent, Infinity))
+  const lastHour = Math.min(netRate(lows, hour), grossRate(recent, 15 * minute))
   const slowRate = Math.min(lastHour, netRate(lows, minDayHistoryMs), netRate(lows, minDayHistoryMs, 70 * minute))
   const isFilling = isBelowUsual && room < (volume.total / 2) * slack && room < slowRate * slack * aheadMs
   return isFilling ? forecast(lastHour) : undefined

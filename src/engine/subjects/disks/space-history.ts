@@ -35,8 +35,8 @@ export interface SpaceHistory {
 
 export const noSpaceHistory: SpaceHistory = { recent: [], lows: [], topics: undefined }
 
-/** Somewhat longer than the 10 minutes of a trend (forecast.ts). */
-const recentMs = 15 * 60_000
+/** Twice the 10 minutes of a trend (forecast.ts), so that a writer with such a period is seen to resume. */
+const recentMs = 20 * 60_000
 /** Over a week, so that the history has the low of a weekly job. */
 export const lowsMs = 8 * 86_400_000
 /** One low is kept for each short period of the last hours, which show slow growth, and for each long one before. */

@@ -24,13 +24,25 @@ export function netRate(points: readonly Point[], ms: number, skippedMs = 0): nu
   return from === undefined || to === undefined || to.at <= from.at ? 0 : (from.level - to.level) / (to.at - from.at)
 }
 
-/** The rate of the last `ms` in the intervals without a rise. It shows whether writes go on, whatever retention does. */
-export function grossRate(points: readonly Point[], ms: number): number {
-  const falls = lastOf(points, ms).flatMap(({ at, level }, i, last) => {
-    const previous = last[i - 1]
+/** The intervals in which the level did not rise. */
+const fallsOf = (points: readonly Point[]): readonly { readonly by: number; readonly ms: number }[] =>
+  points.flatMap(({ at, level }, i) => {
+    const previous = points[i - 1]
     return previous === undefined || previous.level < level ? [] : { by: previous.level - level, ms: at - previous.at }
   })
+
+/** The rate of the last `ms` in the intervals without a rise. It shows whether writes go on, whatever retention does. */
+export function grossRate(points: readonly Point[], ms: number): number {
+  const falls = fallsOf(lastOf(points, ms))
   return sumOf(falls.map(({ by }) => by)) / Math.max(1, sumOf(falls.map((fall) => fall.ms)))
+}
+
+/** Whether the fall has paused and then resumed. A pause is an interval with under a quarter of the highest rate. */
+export function comesInBatches(points: readonly Point[]): boolean {
+  const rates = fallsOf(points).map(({ by, ms }) => by / Math.max(1, ms))
+  const limit = Math.max(...rates) / 4
+  const isBusy = rates.map((rate) => rate > limit)
+  return isBusy.slice(isBusy.indexOf(true), isBusy.lastIndexOf(true)).includes(false)
 }
 
 /** The series as it would be if the level had never fallen faster than `rate`. */

@@ -410,7 +410,7 @@ describe('copies', () => {
 
   it('lose that warning once the last batch is complete', () => {
     const polls = playCopies((minute) => [minute < 20 ? inBatches(minute) : [800, 0, 19]], 40)
-    expect(minutesOf(polls, warns).at(-1)).toBe(19)
+    expect(minutesOf(polls, warns).at(-1)).toBe(22)
   })
 
   it("hide no flood if a leader's size is not known", () => {
