@@ -360,7 +360,7 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
   }),
   disk_may_fill: ({ brokers: names, ofBrokers }) => ({
     text: `the exporter cannot yet rule out that the ${ofBrokers('disk', 'disks')} of ${names} will be full within an hour`,
-    todo: 'That takes up to 6 minutes after its start.',
+    todo: 'Measuring the trend takes up to 6 minutes.',
   }),
   slow_broker: (phrases) => ({
     text: `${phrases.brokers} ${phrases.ofBrokers('responds', 'respond')} slowly, and would get more load`,

@@ -124,14 +124,14 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
   #adjustPace(found: Disks['brokers'], startedAt: number): void {
     const before = this.#last
     this.#last = { startedAt, found }
-    const minMs = Math.max(minIntervalMs, (performance.now() - startedAt) * idlePerPollMs)
+    // The second poll follows the first soon, because no stop is allowed until the speed of the writes is known.
+    const minMs = Math.max(minIntervalMs, before === undefined ? 0 : (performance.now() - startedAt) * idlePerPollMs)
     const normal = this.setup.pace
     let { calmMs, alertMs } = normal
     for (const [id, directories] of found) {
       for (const { path, usableBytes: free = 0 } of directories) {
         if (free === 0) continue
         const freeBefore = before?.found.get(id)?.find((directory) => directory.path === path)?.usableBytes ?? free
-        // The second poll follows the first soon, because no stop is allowed until the speed of the writes is known.
         const speed = before === undefined ? Infinity : Math.max(0, freeBefore - free) / (startedAt - before.startedAt)
         calmMs = Math.min(calmMs, free / speed / pollsUntilFull)
         alertMs = Math.min(alertMs, free / Math.max(speed, maxFillBytesPerMs) / pollsUntilFull)

@@ -91,7 +91,7 @@ describe('may-stop', () => {
   it('waits for a second sample after our start, but not for long', () => {
     const scene = new FillingDisks().play(1, steady)
     expect(outcome(scene, 'broker=1')).toBe('unknown disk-filling')
-    expect(brokersThatMayFill(scene.pass(15_000).tick().state)).toEqual([])
+    expect(brokersThatMayFill(scene.pass(30_000).tick().state)).toEqual([])
   })
 
   it('says that it has not checked the trend of quiet disks, until it has watched them for 2 minutes', () => {
@@ -107,7 +107,7 @@ describe('may-stop', () => {
   it('does not know the answer while there is no trend, and the writes could fill a remaining disk', () => {
     const scene = new FillingDisks().play(2, only([2], flood(30)))
     expect(ask(scene, 'broker=1')).toMatchInlineSnapshot(
-      `"unknown: Not known: the exporter cannot yet rule out that the disk of broker 2 will be full within an hour. That takes up to 6 minutes after its start. To proceed anyway: --accept=disk-filling."`,
+      `"unknown: Not known: the exporter cannot yet rule out that the disk of broker 2 will be full within an hour. Measuring the trend takes up to 6 minutes. To proceed anyway: --accept=disk-filling."`,
     )
     expect([outcome(scene, 'broker=2'), outcome(scene, 'broker=1&accept=disk-filling')]).toEqual(['yes', 'yes'])
   })
@@ -119,6 +119,26 @@ describe('may-stop', () => {
     const scene = new FillingDisks().play(2, only([2, 3], sinking))
     const answers = Array.from({ length: 30 }, () => outcome(scene.play(1, only([2, 3], sinking)), 'broker=1'))
     expect(answers).not.toContain('yes')
+  })
+
+  it.each([
+    [10, 3],
+    [5, 2],
+  ])('gives no yes between the batches of a job that writes every %i minutes for %i', (period, length) => {
+    const batches: Volumes = (_, minute) => {
+      const written = Math.floor(minute / period) + Math.min(1, (minute % period) / length)
+      return { topics: { audit: (40 + written * period) * gib } }
+    }
+    const scene = new FillingDisks().play(period + 2, only([2], batches))
+    const answers = Array.from({ length: 40 }, () => outcome(scene.play(1, only([2], batches)), 'broker=1'))
+    expect(answers).not.toContain('yes')
+  })
+
+  it('refuses early if a flood returns hours after an operator has rescued the disk', () => {
+    const twice: Volumes = (_, minute) => ({
+      topics: { audit: (50 + (minute < 100 ? 0.48 * minute : Math.max(0, minute - 300))) * gib },
+    })
+    expect(outcome(new FillingDisks().play(315, only([2], twice)), 'broker=1')).toBe('no disk-filling')
   })
 
   it('says yes for a busy disk once retention has shown it to be steady', () => {

@@ -53,7 +53,7 @@ export function isDayCovered(situation: Situation, broker: number, path: string)
 }
 
 /** How long a first sample waits for the second, which the source takes within seconds. */
-const secondSampleMs = 15_000
+const secondSampleMs = 30_000
 
 /** The running brokers with a volume that has no forecast, and whose history passes the test. */
 function brokersWith({ history, judgement }: Situation, test: (space: SpaceHistory) => boolean): readonly number[] {
@@ -70,11 +70,14 @@ export const brokersWithoutTrend = memoize((situation: Situation): readonly numb
   brokersWith(situation, (space) => space.recent.length > 0 && !coversAnHour(space)),
 )
 
-/** Those of them whose writes could fill the volume within an hour, or are about to be measured for the first time. */
-export const brokersThatMayFill = memoize((situation: Situation): readonly number[] =>
-  brokersWith(situation, (space) => {
+/** The running brokers whose writes could fill a volume without a trend within an hour, or are about to be measured. */
+export const brokersThatMayFill = memoize((situation: Situation): readonly number[] => {
+  const { up, hasAsked } = situation.sources?.get('disks') ?? {}
+  const awaitsFirst = up === false && hasAsked !== true
+  if (awaitsFirst) return [...situation.judgement.brokers].flatMap(([id, { state }]) => (state === 'up' ? [id] : []))
+  return brokersWith(situation, (space) => {
     const [first, second] = space.recent
     const awaitsSecond = first !== undefined && second === undefined && situation.at.mono - first.at < secondSampleMs
     return awaitsSecond || mayFillUnseen(space)
-  }),
-)
+  })
+})
