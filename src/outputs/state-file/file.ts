@@ -38,6 +38,8 @@ export interface Section {
    * `{}` to reset the section if the file is unusable or belongs to another cluster.
    */
   read(found: Parts, writtenAt: number): void
+  /** Whether `read` is called again when this exporter takes the file over from another one that has exited. */
+  readonly isTakenOver?: true
 }
 
 export interface StateFileDeps {
@@ -265,6 +267,10 @@ export class StateFile {
   async #write(parts: Parts): Promise<string | undefined> {
     if ((await this.#lock?.acquire()) === false) return inUse
     try {
+      if (this.#problem?.cause === inUse) {
+        await this.#takeOver()
+        return undefined
+      }
       await replaceFile(this.#path, this.#inSlices(textOf(parts)), { neighbour: this.#temporaryPath, flush: true })
       return undefined
     } catch (error) {
@@ -273,6 +279,18 @@ export class StateFile {
       // Cut the system call and the temporary file's name from Node's message: they mean nothing to the user.
       return problemOf(error).replace(/, \w+ '.*$/s, '')
     }
+  }
+
+  /** Reads what the previous owner saved after this exporter's start, such as a turn. The next write includes that. */
+  async #takeOver(): Promise<void> {
+    const { maxHeapBytes } = this.#deps
+    const found = await readState(this.#path, { rowReaders: new Map(), timeoutMs: diskTimeoutMs, maxHeapBytes })
+    this.#writtenChanges = []
+    if (found === undefined) return
+    const { clusterId, writtenAt, ...parts } = found
+    if (clusterId !== undefined && this.#clusterId !== undefined && clusterId !== this.#clusterId)
+      this.#leaveAlone(otherCluster(clusterId, this.#clusterId))
+    else for (const section of this.#sections) if (section.isTakenOver === true) section.read(parts, writtenAt)
   }
 
   #report(problem: string | undefined, fix = fixes.notWritable): void {

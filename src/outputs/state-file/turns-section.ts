@@ -30,9 +30,10 @@ export function turnSection(store: Store, clock: Clock): Section {
       const turns = open.length === 0 ? undefined : open.map((turn) => saveTurn(turn, state))
       return { parts: { turns }, changes: [JSON.stringify(progress)] }
     },
+    isTakenOver: true,
     read(found, writtenAt) {
-      // `read` is called a second time if the file turns out to belong to another cluster. That call must drop only the
-      // restored turns, so keep the turns that were taken in this process.
+      // `read` is called a second time after a takeover, and if the file turns out to belong to another cluster. That call
+      // must replace only the restored turns, so keep the turns that were taken in this process.
       const takenHere = store.state.turns.filter((turn) => !restored.some((other) => isSameTurn(other, turn)))
       const now = clock()
       // Never count from a time before the file was written, so that a system clock that was set back cannot prolong a

@@ -19,6 +19,7 @@ async function start(name: string, clusterId = 'shop') {
   const section = {
     write: () => ({ parts: { name }, changes: [name] }),
     read: (found: Record<string, unknown>) => void (seen.restored = found['name']),
+    isTakenOver: true as const,
   }
   const warn = (_: string, { problem = '' }) => {
     if (problem !== '') seen.warnings.push(problem)
@@ -64,8 +65,17 @@ it('the new exporter of a rolling update saves once the old one has exited', asy
   const old = await start('old')
   const next = await start('new')
   await old.file.close()
-  await pass(17, next.file)
+  await pass(20, next.file)
   expect([next.seen.restored, next.file.isKept, savedName()]).toEqual(['old', true, 'new'])
+})
+
+it('the new exporter first reads what the old one has saved since, such as a turn', async () => {
+  const old = await start('old')
+  const next = await start('new')
+  await old.file.close()
+  writeFileSync(path, readFileSync(path, 'utf8').replace('"old"', '"saved later"'))
+  await pass(20, next.file)
+  expect([next.seen.restored, savedName()]).toEqual(['saved later', 'new'])
 })
 
 it('saves at once after the owner was killed, and holds the lock again', async () => {
