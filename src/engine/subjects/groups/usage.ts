@@ -151,7 +151,9 @@ const isSelectedBy = ({ groups }: GroupLimit): boolean => groups.some((pattern) 
  */
 function readUntil({ topics }: GroupUsage): number {
   if (topics.some(({ totals }) => totals.deleted > 0)) return -Infinity
-  return topics.reduce((last, { oldestAt = last }) => Math.max(last, oldestAt), -Infinity)
+  // The oldest of all topics counts, because a quiet topic gets its first unread record long after the consumers' exit.
+  const oldest = Math.min(...topics.map(({ oldestAt = Infinity }) => oldestAt))
+  return oldest === Infinity ? -Infinity : oldest
 }
 
 /** Whether the page says that the group's consumers are gone, and not just that it has none. */
