@@ -148,6 +148,8 @@ once, because server-side apply rejects duplicates.
 {{- with .logNamespaces }}{{ $_ := set $own "KAFKA_HA_LOGS_POD_NAMESPACE" (join "," .) }}{{ end }}
 {{- if include "exporter.handsOver" . }}{{ $_ := set $own "KAFKA_HA_EVICTIONS_SERVICE" (printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace) }}{{ end }}
 {{- if include "exporter.hasWebToken" . }}{{ $_ := set $own "KAFKA_HA_WEB_TOKEN_FILE" "/etc/kafka-ha-exporter-token/token" }}{{ end }}
+{{- /* Commands in the pod read the user's token through the same variable. */ -}}
+{{- with dig "web" "token-file" "" .Values.config }}{{ $_ := set $own "KAFKA_HA_WEB_TOKEN_FILE" . }}{{ end }}
 {{- if include "exporter.hasEvictionsToken" . }}{{ $_ := set $own "KAFKA_HA_EVICTIONS_TOKEN_FILE" "/etc/kafka-ha-exporter-evictions-token/token" }}{{ end }}
 {{- $given := list }}
 {{- range .Values.env }}
