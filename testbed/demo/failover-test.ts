@@ -36,8 +36,8 @@ export async function failoverTest(act: TestedAct, broker: number, session: Sess
     )
     return () => state
   }
-  // The user may have created a topic with one replica.
-  const flags = [String(broker), '--accept=single-replica', `--url=${new URL(exporter.url).origin}`]
+  // The user may have created a topic with one replica, or have just caused a fault.
+  const flags = [String(broker), '--accept=single-replica', '--wait=2m', `--url=${new URL(exporter.url).origin}`]
   say(`On your own cluster: kafka-ha-exporter failover-test ${broker} -- COMMAND`)
   const print = (text: string): void => say(text.trimEnd())
   const command = `${act} ${unit}, then ${UNDO[act]} ${unit}`
