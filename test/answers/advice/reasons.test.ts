@@ -25,8 +25,9 @@ describe.each(Object.keys(reasons) as StepReason[])('%s', (reason) => {
 
   it('states each caution exactly once, wherever the step is and however short the text', () => {
     for (const step of variants)
-      for (const { text } of wordsOf(step, state).cautions)
-        for (const position of [0, 1, 6])
+      for (const { text, withStep } of wordsOf(step, state).cautions)
+        // A caution that travels with its step is left out with it. The first step is never left out.
+        for (const position of withStep ? [0] : [0, 1, 6])
           for (const maxLength of [0, 300, Infinity]) {
             const steps = fullDisks.toSpliced(position, 0, step)
             expect(briefAdviceOf(state, { steps, maxLength }).split(text)).toHaveLength(2)

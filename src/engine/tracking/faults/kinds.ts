@@ -1013,7 +1013,7 @@ export const faultKinds = {
       ifUnknown: 'keeps_firing',
     }),
   },
-  /** The exporter has run out of file descriptors or ports. The kinds for the missing facts alert. */
+  /** The exporter has run out of file descriptors or ports. It has no alert: the kinds that report the missing facts have one. */
   local_limit: {
     detect: connections.localLimit,
     severity: 'warning',
