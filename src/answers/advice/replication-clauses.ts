@@ -31,7 +31,7 @@ import {
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import type { SharedFlaps } from '../../engine/subjects/partitions/isr-flaps.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
-import { everything, involvementIn } from '../../engine/tracking/faults/involvement.ts'
+import { everything, involvementIn, type PartitionOutage } from '../../engine/tracking/faults/involvement.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -128,10 +128,10 @@ export function offlineDirClause({ broker, path, state }: DiskProblem): string {
     : `log directory ${path} on broker ${broker} ${state === 'full' ? 'is offline: the disk is full' : 'failed and is offline'}`
 }
 
-/** The sentences that name the faults of replication in partitions that take no writes. Empty if none is known. */
-export function causeSentences(situation: Situation): readonly string[] {
+/** The sentences that name the faults of replication in the partitions with these outages. Empty if none is known. */
+export function causeSentences(situation: Situation, ...outages: readonly PartitionOutage[]): readonly string[] {
   const { replicas = [], stuckReplicas, throttle } = situation.judgement.degradation ?? {}
-  const involvement = involvementIn(situation, 'unreachable_leader', 'under_min_isr', 'writes_stalled')
+  const involvement = involvementIn(situation, ...outages)
   const stuck = replicas.filter(involvement.hasLink)
   const { logDirs, isThrottled } = stallCauses(situation)
   const clauses = [

@@ -155,7 +155,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       { ids: refusing, fault: `which ${doOrDoes(refusing)} not serve ${number === 1 ? 'it' : 'them'}` },
     ].flatMap(({ ids, fault }) => (ids.length === 0 ? [] : [`by ${brokers(ids)}, ${fault}`]))
     const led = `${number === 1 ? 'is' : 'are'} led ${clauses.join(', or ')}`
-    return { text: [`${capitalize(text)} ${led}.`, ...causeSentences(situation)] }
+    return { text: [`${capitalize(text)} ${led}.`, ...causeSentences(situation, 'unreachable_leader')] }
   },
   quorum_lost: (situation, { quorum = 'zookeeper' }) => {
     const isOnlyVoter = situation.judgement.quorums.get(quorum)?.configuredVoters === 1
@@ -193,7 +193,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   under_min_isr: (situation, { steps }) => {
     const { text } = partitionsIn(situation, states.underMinIsr)
     const refused = `Writes with acks=all are rejected by ${text}: too few replicas are in sync (under min ISR).`
-    const causes = causeSentences(situation)
+    const causes = causeSentences(situation, 'under_min_isr')
     const catchUp = causes.length > 0 ? [] : catchUpSentences(situation, steps)
     return {
       text: [refused, ...causes],
@@ -217,11 +217,11 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const { stalls } = situation.judgement
     const partitions = stalls === undefined ? 'partitions' : subjectOf(stalls, (row) => rows.has(row)).text
     const text = `Writes with acks=all to ${partitions} are stalled.`
-    return { text: [text, ...causeSentences(situation)], figures: unreadable(situation) }
+    return { text: [text, ...causeSentences(situation, 'writes_stalled')], figures: unreadable(situation) }
   },
   canary_failing: (situation, { brokers: leaders }) => {
     const failures = canaryFailures(situation, false).filter(([leader]) => leaders.includes(leader))
-    return { text: [...canarySentences(failures), ...causeSentences(situation)] }
+    return { text: [...canarySentences(failures), ...causeSentences(situation, 'under_min_isr', 'writes_stalled')] }
   },
   broker_degraded: (situation, { brokers: ids, serves }) => {
     const all = degradedAdvice(situation).filter(({ broker }) => ids.includes(broker))
@@ -264,7 +264,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   },
   throttled: (situation, { serves }) => {
     const throttle = situation.judgement.degradation?.throttle
-    const cause = throttle === undefined ? '' : `: ${throttleClause(throttle)}`
+    const cause = throttle === undefined ? '' : `, and ${throttleClause(throttle)}`
     const text = `${underReplicatedClause(situation)}${cause}.`
     return { text: degraded(situation, serves, text), figures: replicaLagSentences(situation) }
   },

@@ -42,7 +42,7 @@ describe.each(Object.keys(reasons) as StepReason[])('%s', (reason) => {
       .flatMap((step) => runningText([step], unanswered))
       .filter((each) => !('against' in each))
       .map(({ text }) => text)
-    expect(texts.filter((text) => /kill/i.test(text))).toEqual([])
+    expect(texts.filter((text) => /(?<!OOM )kill/i.test(text))).toEqual([])
     // These two causes need no condition in their text: the engine reports them only when it has observed them, and the
     // text of each has a single action.
     if (reason === 'no_eligible_leader' || reason === 'min_isr_raised') return

@@ -8,7 +8,7 @@ import type { Situation } from '../../situation.ts'
 import { affectedRows } from './faults.ts'
 
 /** `writes_stalled` includes the canary's partitions whose writes fail. */
-type PartitionOutage = 'unreachable_leader' | 'under_min_isr' | 'writes_stalled'
+export type PartitionOutage = 'unreachable_leader' | 'under_min_isr' | 'writes_stalled'
 
 export interface Involvement {
   readonly hasBroker: (id: number) => boolean
