@@ -221,7 +221,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ print $labels.log_dir | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
-  # The exporter fires this when a volume will fill within an hour, by its growth in the last 15 minutes and in the last 2.
+  # The exporter fires this when a volume will fill within 15 minutes, or within an hour and is unusually full, by its growth in the last 10 minutes.
   # Default wait: 10 s.
   - alert: KafkaDiskAlmostFull
     expr: |-

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 const ROOT = join(import.meta.dirname, '../..')
 const timeout = 600_000
 
-/** The commit of release 1.8.0. After each release, set this to that release's commit. */
-export const PREVIOUS_RELEASE = 'fd5b299'
+/** The commit of release 2.0.0. After each release, set this to that release's commit. */
+export const PREVIOUS_RELEASE = '54bd901'
 
 /** Unpacks the commit's sources into `directory/commit`, and returns that path. */
 function unpackRelease(commit: string, directory: string): string {
