@@ -62,9 +62,18 @@ export const shortLivedWords = repairWords(
   serviceOutputText,
 )
 
-export const outOfMemoryWords = repairWords(
-  (server) => `stop what fills the memory of ${server}, or give it more`,
-  'If the GC log shows steady growth, more memory only delays the next exit: look for a new client or plugin, or a flood of connections, partitions or producer ids.',
+/** Chooses the words by when the server exited. No client can have used up anything during a start. */
+const byMoment =
+  (inStart: Words, later: Words): Words =>
+  (step, situation) =>
+    (step.hasStartFailed === true ? inStart : later)(step, situation)
+
+export const outOfMemoryWords = byMoment(
+  repairWords((server) => `give ${server} more memory`),
+  repairWords(
+    (server) => `stop what fills the memory of ${server}, or give it more`,
+    'If the GC log shows steady growth, more memory only delays the next exit: look for a new client or plugin, or a flood of connections, partitions or producer ids.',
+  ),
 )
 
 /** The limit that each error names. If the JVM aborts, its message is the same for a lack of memory and of mappings. */
@@ -96,10 +105,16 @@ export const allocationWords: Words = (step) => {
 }
 
 /** The connections close with the process, so only a running server shows which client holds them. */
-export const openFilesWords = repairWords(
-  (server) => `stop what uses up the file descriptors of ${server}`,
-  'A client that leaks connections fills any limit. If you do not know the client, count the connections by address (ss -tn) right after the start, and stop the client whose count keeps growing.',
-  'Raise the open file limit (ulimit -n) if it is below 100,000, or if segment files fill it.',
+export const openFilesWords = byMoment(
+  repairWords(
+    (server) => `raise the open file limit (ulimit -n) of ${server}`,
+    'If it is already above 100,000, look for a topic with a tiny segment.ms or segment.bytes, or a client that leaks connections.',
+  ),
+  repairWords(
+    (server) => `stop what uses up the file descriptors of ${server}`,
+    'A client that leaks connections fills any limit. If you do not know the client, count the connections by address (ss -tn) right after the start, and stop the client whose count keeps growing.',
+    'Raise the open file limit (ulimit -n) if it is below 100,000, or if segment files fill it.',
+  ),
 )
 
 export const quorumTimeoutWords: Words = (step, situation) => {
@@ -109,15 +124,20 @@ export const quorumTimeoutWords: Words = (step, situation) => {
       situation.judgement.mode === 'kraft' ? 'the controllers, and that no other process has its id' : 'ZooKeeper'
     return { clause: `make sure that ${server} can reach ${quorum}`, cautions: [] }
   }
-  const network =
-    kraftVoters(situation)?.length === 1 ? [] : ['If they are right, check the network between the voters.']
+  const settings =
+    'the last working controller.quorum.* settings and controller listener: a static quorum needs controller.quorum.voters.'
   return {
     clause: `fix the startup error of ${server}`,
     why: `${byNumber(step, 'It', 'They')} found no quorum leader.`,
-    details: [
-      'Restore the last working controller.quorum.* settings and controller listener: a static quorum needs controller.quorum.voters.',
-      ...network,
-    ],
+    // The logs do not show whether a majority of the voters has run at the same time.
+    details:
+      kraftVoters(situation)?.length === 1
+        ? [`Restore ${settings}`]
+        : [
+            'If the voters were started one after the other, change nothing, and start them at the same time.',
+            `Otherwise restore ${settings}`,
+            'If they are right, check the network between the voters.',
+          ],
     cautions: [],
   }
 }
@@ -130,7 +150,14 @@ export function metadataLogRepair(step: Step, situation: Situation): Pick<Clause
   if (!badMetadataRecord.test(step.error ?? '')) return { cautions: [] }
   const { available, absent = [] } = situation.judgement.quorums.get('kraft') ?? {}
   const isCounted = votersIn(step, situation).some((id) => !absent.includes(String(id)))
-  if (available !== true || isQuorumUnproven(situation) || isCounted || step.targets.length > 1)
+  const failing = [...situation.judgement.exitCauses.values()].filter(({ error = '' }) => badMetadataRecord.test(error))
+  if (Math.max(failing.length, step.targets.length) > 1)
+    return {
+      cautions: [
+        caution('change', 'Do not move or delete a metadata log: several servers cannot apply one of its records.'),
+      ],
+    }
+  if (available !== true || isQuorumUnproven(situation) || isCounted)
     return {
       cautions: [caution('change', 'Do not move or delete a metadata log unless the other voters have a quorum.')],
     }

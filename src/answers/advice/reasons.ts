@@ -479,7 +479,7 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
   oom_killed: {
     why: 'The kernel killed the container for lack of memory.',
     words: repairWords(
-      (server) => `give the container of ${server} more memory, or lower its heap`,
+      (server) => `give the container of ${server} more memory, or reduce its heap`,
       'The JVM needs memory besides its heap. If the node ran out of memory, raise the request too.',
     ),
   },

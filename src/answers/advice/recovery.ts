@@ -279,7 +279,7 @@ export function recoverBrokers(
 ): readonly Step[] {
   if (ids.length === 0) return []
   const starting = ids.filter((id) => isStarting(situation, id))
-  // If a broker's last start did not last, a supervisor's next one is no repair.
+  // A broker whose last start did not last still needs its repair while a supervisor starts it again.
   const relapsed = starting.filter((id) => wasShortLived(situation, 'broker', id))
   if (starting.length >= needed) return [...repairsOf(situation, relapsed), ...waitForStart(situation, starting)]
   // These brokers are running, so they get a check instead of a start. Either the exporter cannot reach them, or they

@@ -84,8 +84,8 @@ function sharedFlapsClause({ judgement }: Situation, { topics, brokers: ids }: S
 
 /**
  * For a link that carries nothing, names every explanation that the offsets do not rule out. A link that flaps gets no
- * explanation, because bursts of writes cause that too. Nor does one of several between other brokers, which may share
- * a cause.
+ * explanation, because bursts of writes cause that too. A link also gets none if links between other brokers
+ * fail too, because they may share a cause.
  */
 function linkClause(link: SuspectLink, isWidespread: boolean): string {
   const { follower, leader, partitions, isFlapping, topic, leaderServesOthers, followerFetchesOthers } = link

@@ -102,6 +102,11 @@ java.lang.RuntimeException: Received a fatal error while waiting for the control
     expect(statusIn(cluster).advice).toMatch(/^Fix the startup error of brokers 1, 2 and 3.*controller\.quorum\.voters/)
   })
 
+  it('are told to start together before any change, if each may have waited alone', () => {
+    const { advice } = statusIn([1, 2, 3].reduce(timesOut, stayDown(healthy())))
+    expect(advice).toMatch(/change nothing, and start them at the same time\. Otherwise restore/)
+  })
+
   describe('with a record that the metadata loader cannot apply', () => {
     const badRecord = `${starting(1)}
 ERROR Encountered fatal fault: Error loading metadata log record from offset 50 (org.apache.kafka.server.fault.ProcessTerminatingFaultHandler)
@@ -120,6 +125,13 @@ java.lang.NullPointerException: Cannot invoke "org.apache.kafka.image.TopicImage
       expect(statusIn(failed()).advice).toContain('move only its __cluster_metadata-0 directory')
     })
 
+    it('keep the metadata log if another broker has the same error', () => {
+      const two = { silent: { 1: 'refused', 2: 'refused' }, unlisted: [1, 2] } as const
+      const cluster = logs(failed().poll(5_000, two), 2, badRecord.replace('id=1', 'id=2')).poll(500, two)
+      expect(statusIn(cluster).advice).toContain('several servers cannot apply')
+      expect(statusIn(cluster).advice).not.toContain('__cluster_metadata-0')
+    })
+
     it('keep the metadata log without a quorum', () => {
       const { advice } = statusIn(stayDown(stayDown(failed())))
       expect(advice).toContain('Do not move or delete a metadata log')
@@ -135,6 +147,16 @@ java.lang.NullPointerException: Cannot invoke "org.apache.kafka.image.TopicImage
       expect(marginOf(cluster.poll(5_000).poll())).toBe(1)
     })
   })
+})
+
+it.each([
+  ['java.nio.file.FileSystemException: /data/t-0/0.log: Too many open files', /^Raise the open file limit/],
+  ['java.lang.OutOfMemoryError: Java heap space', /^Give broker 1 more memory/],
+])('blames no client if a start fails with %s', (error, advice) => {
+  const lines = `${starting(1)}
+ERROR [BrokerServer id=1] Fatal error during broker startup. Prepare to shutdown (kafka.server.BrokerServer)
+${error}`
+  expect(statusIn(logs(running('kraft').poll(5_000, stopped), 1, lines).poll(5_000, stopped)).advice).toMatch(advice)
 })
 
 describe('brokers that run out of file descriptors', () => {

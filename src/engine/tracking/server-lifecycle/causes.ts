@@ -44,8 +44,8 @@ export function ownCauseOf(server: Process, log: LogEvidence, situation: Situati
 /**
  * The exit causes in the logs that name no known server. Such a cause is uncertain unless there is a log for each
  * server that may have written it. Example: if two ZooKeeper servers of unknown myid are down, one log with a full disk
- * is an uncertain cause for both. Two such logs explain both, if they have different ids or are each a server's file
- * of the same name.
+ * is an uncertain cause for both. Two such logs explain both, if they have different ids, or if the two files have
+ * the same name and so cannot be from one server.
  */
 export function inferredCauses(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, OwnCause> {
   const down = servers.filter(({ outage }) => outage !== undefined)
