@@ -413,11 +413,14 @@ function blockageText(blockage: Blockage): DiagnosisText {
   return said(`Its ${noun} ${ranges(partitions)} of ${topicText(topic)} ${verb} offline.`, forPartitions)
 }
 
-/** Adds the partitions that Kafka holds up, because a consumer that waits for one partition can stop in the others. */
+/**
+ * Adds the partitions that Kafka holds up. Their step comes first, because a consumer that waits for one partition can
+ * stop in the others.
+ */
 function withHeldUpPartitions(text: DiagnosisText, { kind }: Diagnosis, verdict: GroupVerdict): DiagnosisText {
   if (verdict.also?.kind !== 'waiting_for_kafka' || kind === 'stalled' || kind === 'waiting_for_kafka') return text
   const { evidence, step } = kindText(verdict.also, verdict)
-  return said(`${text.evidence} ${evidence}`, `${text.step} ${step}`.trimStart())
+  return said(`${text.evidence} ${evidence}`, `${step} ${text.step}`.trimEnd())
 }
 
 export function breachText(

@@ -45,7 +45,8 @@ function refusalOf({ id, group, usage }: GroupVerdict, logs: Logs, now: number):
   const isFromMember = ({ fields }: LogEvent): boolean =>
     members.some(({ host }) => host.endsWith(`/${fields.address}`))
   const line = [
-    ...linesOf('kafka_group_denied', id),
+    // While a group has members, a denial from another host is usually that of a monitoring tool.
+    ...linesOf('kafka_group_denied', id).filter((each) => members.length === 0 || isFromMember(each)),
     ...members.flatMap(({ instanceId }) => linesOf('kafka_member_fenced', instanceId)),
     ...usage.topics.flatMap(({ topic }) => linesOf('kafka_topic_read_denied', topic).filter(isFromMember)),
   ].find(({ at = -Infinity }) => now - at <= refusalQuotedMs)

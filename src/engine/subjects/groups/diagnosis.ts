@@ -28,7 +28,7 @@ interface DiagnosisTraits {
 const warning = { level: 'warning' } as const
 
 /**
- * The diagnoses, in the order in which they stand for a group. The names are label values and JSON values.
+ * The diagnoses. If several apply, a group gets the first. The names are label values and JSON values.
  * `waiting_for_kafka` comes after the other faults, because a partition's outage explains only that partition.
  */
 const table = {

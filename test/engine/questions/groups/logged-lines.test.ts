@@ -77,6 +77,7 @@ describe('a group that does not commit', () => {
     ['the refusal has stopped', denied('Group:LITERAL:billing', 'Heartbeat'), 700],
     ['another group is denied', denied('Group:LITERAL:billing-2', 'Heartbeat'), 5],
     ['a tool may not describe the group', denied('Group:LITERAL:billing', 'DescribeGroups'), 5],
+    ['a tool on another host is denied', denied('Group:LITERAL:billing', 'FindCoordinator', '10.9.9.9'), 5],
     ['another host may not read its topic', denied('Topic:LITERAL:orders', 'Fetch', '110.0.0.7'), 5],
     ['a producer may not write to its topic', denied('Topic:LITERAL:orders', 'Produce'), 5],
     ['another instance is fenced', fenced('pod-1'), 5],
