@@ -767,7 +767,7 @@ describe('KRaft', () => {
       expect(answer?.answer).toBe('yes')
       expect(premise(answer, 'failover')).toMatchObject({
         status: 'assumed',
-        todo: grantAdvice('Describe on the cluster'),
+        todo: `An ACL may be missing. ${grantAdvice('Describe on the cluster')}`,
       })
     })
 
