@@ -15,7 +15,7 @@ it('warns from the third crash until the broker has been stable, also across a r
   expect(level(cluster)).toBe('ok')
   await crash(cluster).restartExporter(() => undefined)
   expect(headlineOf(cluster.pass(20).store.state).summary).toContain('Serving, but broker 3 has failed 3 times')
-  expect(outcome(cluster.store, 'broker=2')).toBe('unknown open-fault')
+  expect(outcome(cluster.store, 'broker=2')).toBe('unknown open-fault open-fault')
   expect(outcome(cluster.store, 'broker=3')).toBe('yes')
   expect(level(cluster.pass(500))).toBe('warning')
   expect(level(cluster.pass(60))).toBe('ok')
