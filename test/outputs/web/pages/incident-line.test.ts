@@ -15,9 +15,7 @@ it.each<readonly [string, (cluster: SimulatedCluster) => SimulatedCluster]>([
   ['another broker', (cluster) => cluster.kill(2).run(120).kill(3)],
   ['the same broker', (cluster) => cluster.kill(2).run(60).start(2).run(40).kill(2)],
 ])('dates the failure of %s that continues an incident', (_, play) => {
-  expect(lineAfter((cluster) => play(cluster).run(20))).toMatch(
-    /^Incident since .*, latest failure seen at \d\d:\d\d:\d\d \((18|20) s ago\)$/,
-  )
+  expect(lineAfter((cluster) => play(cluster).run(20))).toMatch(/^Incident since .*, latest failure (18|20) s ago$/)
 })
 
 it('has only the start if the brokers failed together', () => {

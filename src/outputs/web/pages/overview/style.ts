@@ -48,6 +48,7 @@ const counts = `
 #counts dd.long { font-size: 1.05rem }
 @media (min-width: 62rem) { #counts dl { grid-template-columns: repeat(8, minmax(0, 1fr)) } }
 @media (max-width: 46rem) {
+  .verdict-head { font-size: .85rem }
   .verdict h1 { font-size: 1.2rem }
   #steps, .advice { font-size: .88rem }
   #counts dl { gap: .5rem .3rem }

@@ -82,7 +82,7 @@ function latestFailureText(incident: Incident, now: number): HtmlValue {
   const at = latestFailureAt(incident)
   if (at === undefined) return undefined
   const ago = elapsedText(Math.max(1, Math.round((now - at) / 1_000)) * 1_000)
-  return sentence(`, latest failure seen at ${timeSince(now, at, utc)} (${ago} ago)`)
+  return sentence(`, latest failure ${ago} ago`)
 }
 
 const modeNames = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const
