@@ -5,7 +5,7 @@
 import { isImpaired } from '../../subjects/brokers/details.ts'
 import { countUnwritable } from '../partitions/affected.ts'
 import { hidesQuorum, quorumProofs } from '../quorum/proof.ts'
-import { episodesOf } from '../servers/unstable.ts'
+import { crashLoopOf, episodesOf } from '../servers/unstable.ts'
 import type { Situation } from '../../situation.ts'
 
 /**
@@ -24,9 +24,12 @@ export interface MarginCaveats {
 
 export function marginCaveats(situation: Situation): MarginCaveats {
   const { brokers, margins } = situation.judgement
+  const isUnstable = (id: number, isUp: boolean): boolean =>
+    episodesOf(situation, { kind: 'broker', id: String(id) }).instability !== undefined ||
+    (isUp && crashLoopOf(situation, id) !== undefined)
   return {
     impaired: [...brokers].flatMap(([id, { degraded }]) => (isImpaired(degraded) ? [id] : [])),
-    unstable: [...brokers.keys()].filter((id) => episodesOf(situation, { kind: 'broker', id: String(id) }).instability),
+    unstable: [...brokers].flatMap(([id, { state }]) => (isUnstable(id, state === 'up') ? [id] : [])),
     isQuorumUnknown: hidesQuorum(situation) || quorumProofs(situation).some(({ state }) => state === 'unknown'),
     losesQuorum: margins?.voters === 0,
   }

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { failureRunsOf } from '../../../../src/engine/questions/servers/unstable.ts'
 import { headlineOf } from '../../../../src/answers/status/findings.ts'
+import { toleratedFailures } from '../../../../src/engine/questions/what-if/tolerance.ts'
 import { watchedCluster, type WatchedCluster } from '../../../answers/incidents/watched-cluster.ts'
 import { outcome } from '../../../../testbed/scenes/stops.ts'
 import { withoutDiskDeadlines } from '../../../support/slow-disk.ts'
@@ -17,8 +18,10 @@ it('warns from the third crash until the broker has been stable, also across a r
   expect(headlineOf(cluster.pass(20).store.state).summary).toContain('Serving, but broker 3 has failed 3 times')
   expect(outcome(cluster.store, 'broker=2')).toBe('unknown open-fault open-fault')
   expect(outcome(cluster.store, 'broker=3')).toBe('yes')
+  expect(toleratedFailures(cluster.store.state)).toBeUndefined()
   expect(level(cluster.pass(500))).toBe('warning')
   expect(level(cluster.pass(60))).toBe('ok')
+  expect(toleratedFailures(cluster.store.state)).toBeTypeOf('number')
 })
 
 it('counts neither clean restarts nor a link that fails only for the exporter', () => {
