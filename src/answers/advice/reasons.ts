@@ -216,7 +216,10 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
       instruction: `Find out what slows down ${targetsText(step)}.`,
       saidBy: 'details',
       details: [
-        `${capitalize(targetsText(step))} ${byNumber(step, 'is', 'are')} not catching up: check the disk, the network and num.replica.fetchers there.`,
+        // A symptom that several brokers share accuses none of them.
+        step.targets.length > 1
+          ? `The replicas on ${targetsText(step)} are not catching up: check whether writes have increased, then the network, the disks and num.replica.fetchers.`
+          : `${capitalize(targetsText(step))} is not catching up: check the disk, the network and num.replica.fetchers there.`,
         ...remoteStorageText(situation),
       ],
       cautions: [],

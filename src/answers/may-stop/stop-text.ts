@@ -142,7 +142,7 @@ export const assumptionTexts: Readonly<Record<Assumption, ObjectionSentence>> = 
     todo: describeCluster,
   },
   disk_trend_unknown: {
-    text: "whether a remaining broker's disk fills within an hour, because a trend needs the last 2 to 6 minutes",
+    text: "the trend of the remaining brokers' disks, which takes 2 to 6 minutes",
   },
 }
 
@@ -190,7 +190,7 @@ const ofMigration = ({ state, objection }: Phrases): ObjectionSentence =>
 const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => ObjectionSentence>> = {
   not_probed: (phrases) => ({
     text: `the exporter cannot probe ${phrases.brokers}`,
-    todo: "Check the exporter's credentials, and that it can reach every advertised address. Until then, check the ISRs yourself before you use --force.",
+    todo: 'If the exporter has just started, ask again. Otherwise check its credentials, and that it can reach every advertised address. Until then, check the ISRs yourself before you use --force.',
   }),
   unreachable: (phrases) => ({
     text: `the exporter cannot reach ${phrases.brokers}${hostsNote(phrases)}, and Kafka has not confirmed that ${phrases.ofBrokers('it is', 'they are')} down`,
@@ -353,6 +353,7 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
   }),
   just_interrupted: ({ state, objection: { quietMs = 0 } }) => ({
     text: `${mayBeOwnInterruption(state) ? 'a broker did not respond to the exporter' : 'writes waited or failed'} ${Math.ceil(quietMs / 1_000) || 1} s ago, and a stop needs a quiet minute`,
+    todo: 'Ask again after that minute, or use --wait.',
   }),
   disk_filling: ({ brokers: names, ofBrokers }) => ({
     text: `this stop relies on ${names}, whose ${ofBrokers('disk', 'disks')} will be full within an hour`,
