@@ -49,7 +49,8 @@ async function observe(name: string) {
         for (const problem of migration?.problems ?? []) problems.add(problem)
       },
       async takeTurn(query, caller, refreshed) {
-        const stop = (await exporter.takeTurn(query, caller, refreshed)) as StopAnswer
+        // Some recordings have their first report of the disks only after the first stops.
+        const stop = (await exporter.takeTurn(`${query}&accept=disk-filling`, caller, refreshed)) as StopAnswer
         const reason = new URLSearchParams(query).get('reason')
         if (reason === 'harmful') refusals.push(stop.answer)
         else gates.set(reason, stop.answer === 'yes' ? 'yes' : `${query}: ${stop.text}`)

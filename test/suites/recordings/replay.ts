@@ -67,6 +67,8 @@ class Player {
   #beganAt: number | undefined
   #checkpointAt = 0
   #readAt = 0
+  /** This process's first report of the disks, until it has been repeated or followed by another. */
+  #firstDisks: Poll | 'done' | undefined
   readonly #gists = new Map<string, string>()
 
   constructor(startExporter: StartExporter, stateFile: string) {
@@ -100,6 +102,7 @@ class Player {
     note(`start: ${argv.join(' ')}`)
     this.#checkpointAt = this.#now.mono + checkpointMs / 3
     this.#readAt = 0
+    this.#firstDisks = undefined
     this.#exporter = this.#startExporter({
       argv,
       configFile,
@@ -115,9 +118,22 @@ class Player {
     })
   }
 
+  /**
+   * The source reads the disks again 3 s after its first report, and no stop is allowed until then. Older recordings lack
+   * that poll, so the first report is repeated in its place.
+   */
+  #repeatFirstDisks(exporter: Exporter): void {
+    const first = this.#firstDisks
+    if (first === undefined || first === 'done' || first.source !== 'disks' || first.fact === undefined) return
+    if (this.#now.mono - first.startedAt.mono < 3_000) return
+    this.#firstDisks = 'done'
+    exporter.take({ ...first, startedAt: this.#now, tookMs: 0, fact: { ...first.fact } })
+  }
+
   async #handle(input: Exclude<Input, { kind: 'start' }>, exporter: Exporter): Promise<void> {
     switch (input.kind) {
       case 'timer':
+        this.#repeatFirstDisks(exporter)
         await exporter.timer()
         if (this.#now.mono >= this.#checkpointAt) return this.#checkpoint(exporter)
         if (this.#now.mono < this.#readAt) return
@@ -149,6 +165,8 @@ class Player {
         exporter.take(input)
         return
       case 'poll':
+        if (input.source === 'disks' && input.fact !== undefined)
+          this.#firstDisks = this.#firstDisks === undefined ? input : 'done'
         exporter.take(withAskedAt(input))
         if (this.#isNews(input)) exporter.read((routes) => this.#outputs.showVerdict(routes))
         return
