@@ -1,6 +1,6 @@
 /** Builds an earlier release from the git history. A shallow clone needs `git fetch --unshallow` first. */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, symlinkSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -18,10 +18,10 @@ function unpackRelease(commit: string, directory: string): string {
   return cwd
 }
 
-/** Returns the built checkout, `directory/commit`. It has this checkout's dependencies. */
+/** Returns the built checkout, `directory/commit`. It gets its own dependencies, because today's can lack one. */
 export function buildRelease(commit: string, directory: string): string {
   const cwd = unpackRelease(commit, directory)
-  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'))
+  execFileSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd, timeout })
   execFileSync(process.execPath, ['scripts/build.mjs'], { cwd, timeout, env: { REVISION: commit } })
   return cwd
 }
