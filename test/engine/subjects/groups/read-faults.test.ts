@@ -57,7 +57,7 @@ describe('a consumer that is stuck on another partition', () => {
     const { alert, ...page } = judged('offline', [stuck, unknown])
     for (const each of [page, alert]) {
       expect(each?.text).toMatch(/orders-0 has been at offset .* orders-1 is offline/)
-      expect(each?.advice).toMatch(/Read the consumers' logs\..* follow the steps for the cluster\.$/)
+      expect(each?.advice).toMatch(/follow the steps for the cluster\. Read the consumers' logs\./)
       expect(each?.advice).not.toContain('does not help')
     }
   })
