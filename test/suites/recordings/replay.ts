@@ -127,7 +127,7 @@ class Player {
     if (first === undefined || first === 'done' || first.source !== 'disks' || first.fact === undefined) return
     if (this.#now.mono - first.startedAt.mono < 3_000) return
     this.#firstDisks = 'done'
-    exporter.take({ ...first, startedAt: this.#now, tookMs: 0, fact: { ...first.fact } })
+    exporter.take({ ...first, at: this.#now, startedAt: this.#now, tookMs: 0, fact: { ...first.fact } })
   }
 
   async #handle(input: Exclude<Input, { kind: 'start' }>, exporter: Exporter): Promise<void> {
