@@ -276,7 +276,8 @@ describe('new connections', () => {
 })
 
 it('judges stops without counting on a broker that only the exporter cannot reach', () => {
-  const { store } = new Scene().pass(15).pass(20, down('timeout'))
+  // Until the other servers contradict it, the silence counts as an interruption, and its quiet minute has to pass.
+  const { store } = new Scene().pass(15).pass(85, down('timeout'))
   expect(store.state.judgement.brokers.get(3)?.state).toBe('unknown')
   expect(['broker=3', 'broker=1', 'broker=1&broker=2'].map((query) => outcome(store, query))).toEqual([
     'yes',

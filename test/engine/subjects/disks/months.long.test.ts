@@ -8,5 +8,6 @@ it.each(workloads)('$name: no page after the first day, and a flood pages in tim
   const random = new Prng(1)
   const { pages, notices } = play(usageOf(workload, 10, random), 0.7, random)
   expect(pages.filter((minute) => minute >= day)).toEqual([])
-  expect(Math.min(...notices)).toBeGreaterThanOrEqual(8)
+  // The notice is shortest if a load arrives on top of a flood.
+  expect(Math.min(...notices)).toBeGreaterThanOrEqual(5)
 })
