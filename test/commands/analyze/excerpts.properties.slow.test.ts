@@ -113,6 +113,7 @@ it.each([
   ['2.6.0/B', 'kafka3', 653, Infinity],
   ['2.6.0/D', 'zk2', 52, Infinity],
   ['3.9.1/C', 'zk3', 69, 20],
+  ['4.1.1/A', 'kafka2', 1081, 200],
   ['4.1.1/A', 'kafka2', 1269, Infinity],
   ['4.1.1/H', 'kafka1', 1874, Infinity],
 ])('%s: %s from line %d claims nothing that the whole logs contradict', async (recording, server, at, length) => {

@@ -149,6 +149,8 @@ export function memberStatesOf(
     },
     isOnlyLogAndAlone: (member, at) =>
       members.size === 1 &&
+      // A log that ends during an election does not show that the election failed.
+      runsAt(ownLogs(processOf(member)), at + electionMs) &&
       serves(member, at + electionMs) === false &&
       !connectivity.gotResponse(member, at, at + electionMs),
     gotLeader: (event) => withLeader.has(event),
