@@ -751,12 +751,17 @@ describe('the tokens', () => {
     ['for a port that is not read-only', { config: { kafka, web: { 'read-only': 'false' } } }, [`${name}-token`]],
     ['for a read-only port', { config: { kafka, web: { 'read-only': true } } }, []],
     ['beside admins', { config: { kafka, web: { admin: 'user:alice' } } }, []],
-    ["beside the user's token file", { config: { kafka, web: { 'token-file': '/mine' } } }, []],
     ['beside a client CA', { ...safe, config: { kafka, evictions: { 'client-ca-file': '/ca' } } }, [`${name}-token`]],
   ])('are generated as needed %s', (_, values, expected) => {
     const resources = render(values)
     expect(secretsOf(resources)).toEqual(expected)
     expect(stringify(resources).includes('_TOKEN_FILE')).toBe(expected.length > 0)
+  })
+
+  it("are not generated beside the user's token file, which commands in the pod find", () => {
+    const resources = render({ config: { kafka, web: { 'token-file': '/mine' } } })
+    expect(secretsOf(resources)).toEqual([])
+    expect(stringify(resources)).toMatch(/KAFKA_HA_WEB_TOKEN_FILE\s+value: \/mine/)
   })
 })
 
