@@ -12,7 +12,7 @@ const maxFullLength = 400
  * says so.
  */
 const onlyExit =
-  /Fatal error during \w+ startup|^Exiting Kafka|^Unexpected exception, exiting|fatal fault: caught exception|^Exception in thread "main"/
+  /Fatal error during \w+ startup|^Exiting Kafka|^Unexpected exception, exiting|^Severe unrecoverable error|fatal fault: caught exception|^Exception in thread "main"/
 
 /** The start of a line that only names the server, or says that the error is fatal. */
 const emptyPrefix = /^(?:Encountered fatal fault:|\[\w+ (?:id|nodeId)=\d+\]) /
