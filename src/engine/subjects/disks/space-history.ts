@@ -59,11 +59,11 @@ interface TopicGrowth {
 }
 
 export function nextSpace(before: SpaceHistory, { contents, directoryBytes, ...reading }: SpaceReading): SpaceHistory {
-  const grown = contents && growthOfTopics(before.topics, contents.topics)
   const last = before.recent.at(-1)
   const { toCopy: wasToCopy = 0 } = last ?? {}
   const unlistedBytes = unlistedBytesOf(directoryBytes, contents)
   const hasNewReplicas = (contents?.replicas ?? 0) > (before.replicas ?? Infinity)
+  const grown = contents && growthOfTopics(before.topics, contents.topics, hasNewReplicas)
   // Without the topics of both polls, take the growth for the rest of a known copy.
   const newlyCopied =
     contents === undefined || grown === undefined || before.topics === undefined
@@ -91,15 +91,23 @@ export function nextSpace(before: SpaceHistory, { contents, directoryBytes, ...r
  * A topic's growth was copied as far as its replicas have come closer to their leaders' size. If the topic has new
  * replicas, all of it may have been copied. An unknown size of a leader excuses no growth.
  */
-function growthOfTopics(before: SpaceHistory['topics'], topics: readonly TopicContents[]): readonly TopicGrowth[] {
+function growthOfTopics(
+  before: SpaceHistory['topics'],
+  topics: readonly TopicContents[],
+  hasNewReplicas: boolean,
+): readonly TopicGrowth[] {
   const known = new Map(before?.map((each) => [each.topic, each]))
   // A topic that was not listed had at most the size of the last one listed.
   const unlistedBytes = (before?.length ?? 0) < maxListedTopics ? 0 : (before?.at(-1)?.bytes ?? 0)
   return topics.map((topic) => {
     const previous = known.get(topic.topic)
     const growth = before === undefined ? 0 : Math.max(0, topic.bytes - (previous?.bytes ?? unlistedBytes))
-    if (previous === undefined || topic.replicas > previous.replicas) return { topic, previous, growth, copied: growth }
-    const caughtUp = (previous.lackingBytes ?? 0) - (topic.lackingBytes ?? Infinity)
+    // A topic that was not listed is new if it lacks data, or the directory has new replicas. Otherwise it was only
+    // empty or small.
+    const isNew =
+      previous === undefined ? hasNewReplicas || (topic.lackingBytes ?? 0) > 0 : topic.replicas > previous.replicas
+    if (isNew) return { topic, previous, growth, copied: growth }
+    const caughtUp = (previous?.lackingBytes ?? 0) - (topic.lackingBytes ?? Infinity)
     return { topic, previous, growth, copied: Math.min(growth, Math.max(0, caughtUp)) }
   })
 }

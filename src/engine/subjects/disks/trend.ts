@@ -11,9 +11,12 @@ export const sumOf = (values: readonly number[]): number => values.reduce((sum, 
 export const durationOf = (points: readonly { readonly at: number }[]): number =>
   (points.at(-1)?.at ?? 0) - (points[0]?.at ?? 0)
 
+/** How much earlier than planned a poll may come. Without this allowance, it would lengthen a window by a whole interval. */
+const jitterMs = 1_000
+
 /** The fewest newest points that span `ms`, or all of a shorter series. */
 function lastOf(points: readonly Point[], ms: number): readonly Point[] {
-  const from = (points.at(-1)?.at ?? 0) - ms
+  const from = (points.at(-1)?.at ?? 0) - ms + jitterMs
   const first = points.findLastIndex(({ at }) => at <= from)
   return points.slice(Math.max(0, first))
 }

@@ -194,6 +194,15 @@ describe('a volume that fills up', () => {
     expect(minutesOf(polls, warns).at(-1)).toBeLessThan(13)
   })
 
+  it.each([0, 0.25, 0.5, 0.75])(
+    'pages over 10 minutes ahead if an empty topic fills it in 20 minutes (phase %d)',
+    (phase) => {
+      const shape: Shape = (minute) => ({ topics: { audit: 1, debug: 999 * ramp(minute, 20 + phase, 20) } })
+      const pagedAt = play(shape, 50).find(pages)?.minute ?? Infinity
+      expect(40 + phase - pagedAt).toBeGreaterThan(10.5)
+    },
+  )
+
   it('stops warning within 15 minutes after a flood of hours has stopped', () => {
     const polls = play((minute) => ({ topics: { audit: 400, debug: 1 + 3 * Math.min(minute, 3 * hour) } }), 5 * hour)
     expect(minutesOf(polls, warns).at(-1)).toBeLessThan(3 * hour + 16)
