@@ -59,10 +59,10 @@ export function wordingOf(verdict: GroupVerdict, situation?: Situation): GroupWo
     .map(({ topic }) => truncate(topic, 60))
   const remark = dropped.length === 0 ? '' : `No member reads ${list(dropped)} any more.`
   const joined = (sentences: readonly string[]): string => [...new Set(sentences)].filter(Boolean).join(' ')
-  // Split the steps into sentences, so that those which two diagnoses share appear only once.
   // A stalled group gets only its first step, because its consumers can make no progress until the stall has ended.
   const shown = diagnosis.kind === 'stalled' ? texts.slice(0, 1) : texts
   // The cluster's step comes first, because a consumer that waits for one partition can stop in the others.
+  // Split the steps into sentences, so that those which two diagnoses share appear only once.
   const steps = (also?.kind === 'waiting_for_kafka' ? shown.toReversed() : shown).flatMap(({ step }) =>
     step.split(/(?<=\.) (?=[A-Z])/),
   )

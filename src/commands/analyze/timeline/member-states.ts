@@ -149,7 +149,7 @@ export function memberStatesOf(
     },
     isOnlyLogAndAlone: (member, at) =>
       members.size === 1 &&
-      // A log that ends during an election does not show that the election failed.
+      // The log must go on for as long as an election takes. If it ends sooner, the member may still have found a leader.
       runsAt(ownLogs(processOf(member)), at + electionMs) &&
       serves(member, at + electionMs) === false &&
       !connectivity.gotResponse(member, at, at + electionMs),

@@ -102,8 +102,8 @@ function growthOfTopics(
   return topics.map((topic) => {
     const previous = known.get(topic.topic)
     const growth = before === undefined ? 0 : Math.max(0, topic.bytes - (previous?.bytes ?? unlistedBytes))
-    // A topic that was not listed is new if it lacks data, or the directory has new replicas. Otherwise it was only
-    // empty or small.
+    // Whether the topic has new replicas here, whose growth counts as copied. A topic that the last poll did not list may
+    // only have been empty or small, so it needs evidence: a replica that is behind its leader, or a higher replica count.
     const isNew =
       previous === undefined ? hasNewReplicas || (topic.lackingBytes ?? 0) > 0 : topic.replicas > previous.replicas
     if (isNew) return { topic, previous, growth, copied: growth }

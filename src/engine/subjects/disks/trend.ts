@@ -11,7 +11,10 @@ export const sumOf = (values: readonly number[]): number => values.reduce((sum, 
 export const durationOf = (points: readonly { readonly at: number }[]): number =>
   (points.at(-1)?.at ?? 0) - (points[0]?.at ?? 0)
 
-/** How much earlier than planned a poll may come. Without this allowance, it would lengthen a window by a whole interval. */
+/**
+ * How much shorter than asked a window may be. Polls come slightly early at times, and the window would otherwise reach
+ * back to one more sample, which delays a page.
+ */
 const jitterMs = 1_000
 
 /** The fewest newest points that span `ms`, or all of a shorter series. */
