@@ -1,5 +1,5 @@
 /** Shrinks a story: tries simpler ones, and keeps each that still fails, until none does. */
-import type { Setup, Story, TimedAct } from './story.ts'
+import { assignmentOf, type Setup, type Story, type TimedAct } from './story.ts'
 
 export async function shrink(story: Story, fails: (story: Story) => Promise<boolean>): Promise<Story> {
   let smallest = story
@@ -74,7 +74,7 @@ function simplerSetups(setup: Setup, acts: readonly TimedAct[]): readonly Setup[
   const named = acts.flatMap((act) =>
     'brokers' in act ? act.brokers : 'leader' in act ? [act.broker, act.leader] : 'broker' in act ? [act.broker] : [],
   )
-  const isLastUsed = named.includes(brokers) || topics.some(({ replicas }) => replicas.includes(String(brokers)))
+  const isLastUsed = named.includes(brokers) || topics.flatMap(assignmentOf).flat().includes(brokers)
   return [
     ...options.map((key) => without(key) as unknown as Setup),
     ...(mode === 'kraft' ? [] : [{ ...setup, mode: 'kraft' as const }]),

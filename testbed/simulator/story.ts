@@ -1,4 +1,5 @@
 /** A story is plain data: a cluster, and what happens to it. The same story always plays the same way. */
+import type { Load } from './kafka/traffic.ts'
 
 export interface Story {
   readonly setup: Setup
@@ -35,15 +36,27 @@ export interface Setup {
   readonly allowsOnlySrvr?: boolean
   /** The exporter follows the brokers' logs. */
   readonly followsLogs?: boolean
+  /** Each broker has one log directory on a volume of this size, and exits when it is full. */
+  readonly volumeBytes?: number
   /** Decides when in each second the sources poll, and when the outputs are read. */
   readonly timing?: number
 }
 
 export interface TopicSetup {
   readonly name: string
-  /** The replicas of each partition, the preferred leader first: `123 231`. */
+  /** The replicas of each partition, the preferred leader first: `123 231`. Ids above 9 need commas: `9,10, 10,11,`. */
   readonly replicas: string
   readonly minIsr: number
+  /** Without it, each partition takes 10 records a second, and keeps them. */
+  readonly load?: Load
+}
+
+export function assignmentOf({ replicas }: TopicSetup): readonly (readonly number[])[] {
+  return replicas.split(' ').map((ids) => Array.from(ids.match(ids.includes(',') ? /\d+/g : /\d/g) ?? [], Number))
+}
+
+export function assignmentText(assignment: readonly (readonly number[])[]): string {
+  return assignment.map((ids) => ids.map((id) => (Math.max(...ids) > 9 ? `${id},` : id)).join('')).join(' ')
 }
 
 export type BrokerAction =

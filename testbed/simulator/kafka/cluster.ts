@@ -1,11 +1,13 @@
 /**
  * The simulated cluster as plain data, which can be forked. step.ts lets time pass, and faults.ts breaks things.
  *
- * The model has ZooKeeper, and KRaft with and without ELR. It has 1 to 5 brokers, sessions, elections, min ISR, failed
- * and hung disks, blocked links and the canary. It changes once a second.
+ * The model has ZooKeeper, and KRaft with and without ELR. It has any number of brokers, sessions, elections, min ISR,
+ * traffic, retention, failed, hung and full disks, blocked links and the canary. It changes once a second.
  */
 import { assignReplicas } from '../../../src/model/facts/canary-topic.ts'
 import {
+  assignmentOf,
+  assignmentText,
   canaryTopic,
   hasCanaryTopic,
   type LoggedStartError,
@@ -15,6 +17,8 @@ import {
   type TopicSetup,
 } from '../story.ts'
 import { writeTo, type Leadership, type Write } from './partition.ts'
+import { newLog, type Log } from './segments.ts'
+import { producersOf, type Producers } from './traffic.ts'
 
 export const stepMs = 1_000
 
@@ -63,6 +67,10 @@ export interface Broker {
   linesMissedUntil: number
   /** `failed`: the controller does not know yet that the second log directory is `offline`. */
   disk: 'ok' | 'hung' | 'failed' | 'offline'
+  /** Undefined if the volume never fills. */
+  volumeBytes: number | undefined
+  /** The size of other programs' files on the volume. */
+  otherBytes: number
   /** The leaders from which the broker cannot fetch. */
   blockedFrom: readonly number[]
   /** Since when the exporter cannot reach the broker. */
@@ -80,6 +88,10 @@ export interface Partition extends Leadership {
   /** By broker id. */
   readonly logEnds: number[]
   readonly caughtUpAt: number[]
+  readonly log: Log
+  producers: Producers
+  /** The fraction of a record that the producers have yet to write. */
+  unwritten: number
   /** The ongoing reassignment. While it lasts, `replicas` has both the old and the new replicas. */
   reassignment: { readonly target: readonly number[]; readonly adding: readonly number[] } | undefined
   isThrottled: boolean
@@ -172,20 +184,22 @@ export function createCluster(story: Story): Cluster {
 }
 
 export function canaryTopicOn(brokers: readonly Broker[]): TopicSetup {
-  const replicas = assignReplicas(brokers).map((ids) => ids.join(''))
-  return { name: canaryTopic, minIsr: brokers.length < 3 ? 1 : 2, replicas: replicas.join(' ') }
+  const replicas = assignmentText(assignReplicas(brokers))
+  return { name: canaryTopic, minIsr: brokers.length < 3 ? 1 : 2, replicas }
 }
 
 export function withTopics(partitions: readonly Partition[], topics: readonly TopicSetup[]): readonly Partition[] {
-  const added = topics.flatMap(({ name, replicas, minIsr }) =>
-    replicas.split(' ').map((ids, index) => newPartition(name, index, Array.from(ids, Number), minIsr)),
-  )
+  const added = topics.flatMap((topic) => {
+    const assignment = assignmentOf(topic)
+    const producers = producersOf(topic.load, assignment.length)
+    return assignment.map((replicas, index) => newPartition(topic, index, replicas, producers))
+  })
   return [...partitions, ...added].sort((a, b) =>
     a.topic === b.topic ? a.index - b.index : a.topic < b.topic ? -1 : 1,
   )
 }
 
-function newBroker(id: number, { racks, firstBrokers }: Setup, { sessionMs }: Timeouts): Broker {
+function newBroker(id: number, { racks, firstBrokers, volumeBytes }: Setup, { sessionMs }: Timeouts): Broker {
   const isMember = firstBrokers?.includes(id) ?? true
   return {
     id,
@@ -202,13 +216,20 @@ function newBroker(id: number, { racks, firstBrokers }: Setup, { sessionMs }: Ti
     isRetried: false,
     linesMissedUntil: -Infinity,
     disk: 'ok',
+    volumeBytes,
+    otherBytes: 0,
     blockedFrom: [],
     hiddenSince: undefined,
     hiddenBy: 'network',
   }
 }
 
-function newPartition(topic: string, index: number, replicas: readonly number[], minIsr: number): Partition {
+function newPartition(
+  { name: topic, minIsr }: TopicSetup,
+  index: number,
+  replicas: readonly number[],
+  producers: Producers,
+): Partition {
   const byBroker = (value: number): number[] => new Array<number>(Math.max(...replicas) + 1).fill(value)
   return {
     topic,
@@ -224,6 +245,9 @@ function newPartition(topic: string, index: number, replicas: readonly number[],
     highWatermark: 100,
     logEnds: byBroker(100),
     caughtUpAt: byBroker(0),
+    log: newLog(),
+    producers,
+    unwritten: 0,
     reassignment: undefined,
     isThrottled: false,
     write: 'ok',
@@ -235,7 +259,12 @@ export function fork(cluster: Cluster): Cluster {
     ...cluster,
     brokers: cluster.brokers.map((broker) => ({ ...broker })),
     voters: cluster.voters.map((voter) => ({ ...voter })),
-    partitions: cluster.partitions.map((p) => ({ ...p, logEnds: [...p.logEnds], caughtUpAt: [...p.caughtUpAt] })),
+    partitions: cluster.partitions.map((p) => ({
+      ...p,
+      logEnds: [...p.logEnds],
+      caughtUpAt: [...p.caughtUpAt],
+      log: { ...p.log },
+    })),
   }
 }
 

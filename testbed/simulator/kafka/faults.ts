@@ -44,6 +44,8 @@ export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number):
       break
     case 'fail-disk':
     case 'hang-disk':
+      // A broker exits when its only log directory fails.
+      if (action === 'fail-disk' && broker.volumeBytes !== undefined) actOnBroker(cluster, 'kill', id)
       if (isAlive(broker) && broker.disk === 'ok') broker.disk = action === 'fail-disk' ? 'failed' : 'hung'
       break
     case 'isolate':

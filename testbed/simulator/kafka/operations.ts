@@ -1,5 +1,5 @@
 /** Planned work on the simulated cluster. An operation that is impossible in the current state does nothing. */
-import { canaryTopic, type Act, type Operation } from '../story.ts'
+import { assignmentOf, canaryTopic, type Act, type Operation } from '../story.ts'
 import { brokerOf, canaryTopicOn, canFailOver, noteChange, withTopics, type Broker, type Cluster } from './cluster.ts'
 import { actOnBroker } from './faults.ts'
 
@@ -80,7 +80,7 @@ function createTopic(cluster: Cluster, name: string, live: readonly Broker[]): v
   const isCanary = name === canaryTopic && setup.canary === true && live.length >= 3
   const topic = isCanary ? canaryTopicOn(live) : setup.topics.find((each) => each.name === name)
   if (topic === undefined || !canFailOver(cluster) || partitions.some((each) => each.topic === name)) return
-  const ids = Array.from(topic.replicas.replaceAll(' ', ''), Number)
+  const ids = assignmentOf(topic).flat()
   if (ids.every((id) => live.some((broker) => broker.id === id))) cluster.partitions = withTopics(partitions, [topic])
 }
 

@@ -1,4 +1,4 @@
-/** One second in the life of the simulated cluster: the quorum, sessions, elections and replication. */
+/** Time passes in the simulated cluster: the quorum, sessions, elections and replication. */
 import { canaryTopic, type StartError } from '../story.ts'
 import {
   brokerOf,
@@ -17,18 +17,54 @@ import {
   type Partition,
 } from './cluster.ts'
 import { changeIsr, neededInSync, reconcile } from './partition.ts'
+import { clean, noteAppend } from './segments.ts'
+import { defaultRecordsPerSecond, minuteMs, recordBytesOf, recordsPerSecond } from './traffic.ts'
+import { brokersWithFullVolume } from './volumes.ts'
 
 export const startMs = 3_000
 /** A controlled shutdown that no controller answers ends as an unclean one. */
 const maxShutdownMs = 30_000
 const recoveryMs = 45_000
-const recordsPerStep = 10
+/** How many records a follower of a topic without a load copies in a second. */
 const catchUpPerStep = 150
 const throttledPerStep = 13
-/** How many records a leader retains. An empty replica begins to fetch at the leader's log start offset. */
+/** How many bytes a second the follower of a topic with a load copies beyond the new writes. */
+const [catchUpBytes, throttledBytes] = [50e6, 10e6]
+/** An empty replica of a topic without a load copies only this many records, so that stories stay short. */
 const retainedRecords = 600
 
-export function step(cluster: Cluster): void {
+/** `ms` is a number of whole seconds. A settled cluster passes the rest of each minute at once. */
+export function step(cluster: Cluster, ms = stepMs): void {
+  for (const end = cluster.now + ms; cluster.now < end;) {
+    const restMs = Math.min(end - cluster.now, minuteMs - (cluster.now % minuteMs))
+    if (cluster.isSettled && restMs > stepMs) passQuietly(cluster, restMs)
+    else passSecond(cluster)
+    for (const broker of brokersWithFullVolume(cluster).filter(isAlive)) {
+      broker.wasKilled = true
+      setProcess(cluster, broker, 'down')
+    }
+  }
+}
+
+function passQuietly(cluster: Cluster, ms: number): void {
+  cluster.now += ms
+  if (cluster.quorumLeader !== undefined) keepSessions(cluster)
+  const hasController = canFailOver(cluster)
+  for (const partition of cluster.partitions) {
+    const { write, isr, replicas, logEnds, caughtUpAt } = partition
+    if (write === 'ok' && isr.length === replicas.length) {
+      // The result of `replicate` for a healthy partition, at a fraction of its cost.
+      partition.highWatermark = append(cluster, partition, ms)
+      for (const id of isr) {
+        logEnds[id] = partition.highWatermark
+        caughtUpAt[id] = cluster.now
+      }
+      cleanLog(cluster, partition, ms)
+    } else replicate(cluster, partition, hasController, ms)
+  }
+}
+
+function passSecond(cluster: Cluster): void {
   cluster.now += stepMs
   cluster.isSettled = true
   for (const broker of cluster.brokers) {
@@ -39,7 +75,7 @@ export function step(cluster: Cluster): void {
   if (cluster.quorumLeader !== undefined) keepSessions(cluster)
   const hasController = canFailOver(cluster)
   if (hasController) runController(cluster)
-  for (const partition of cluster.partitions) replicate(cluster, partition, hasController)
+  for (const partition of cluster.partitions) replicate(cluster, partition, hasController, stepMs)
 }
 
 export function setProcess(cluster: Cluster, broker: Broker, process: Broker['process']): void {
@@ -198,29 +234,54 @@ export function beginEpoch(cluster: Cluster, partition: Partition): void {
   }
 }
 
-function replicate(cluster: Cluster, partition: Partition, hasController: boolean): void {
+/** Appends what the producers have written in the last `ms`, and returns the leader's log end offset. */
+function append({ now, isCanaryWriting }: Cluster, partition: Partition, ms: number): number {
+  const { topic, index, producers, logEnds, leader } = partition
+  const hasTraffic = topic !== canaryTopic || isCanaryWriting
+  const due = partition.unwritten + (hasTraffic ? (recordsPerSecond(producers, index, now - ms) * ms) / 1_000 : 0)
+  const end = (logEnds[leader] ?? 0) + Math.floor(due)
+  partition.unwritten = due - Math.floor(due)
+  if (due >= 1 && producers.load !== undefined) noteAppend(partition.log, producers.load, end, now)
+  return end
+}
+
+function cleanLog({ now }: Cluster, partition: Partition, ms: number): void {
+  const { load } = partition.producers
+  if (load !== undefined) clean(partition.log, load, partition.highWatermark, now, ms)
+}
+
+function replicate(cluster: Cluster, partition: Partition, hasController: boolean, ms: number): void {
   const { leader, replicas, logEnds } = partition
   if (leaderState(cluster, partition) === 'working') {
-    const hasTraffic = partition.topic !== canaryTopic || cluster.isCanaryWriting
-    const isAppending = hasTraffic && partition.isr.length >= neededInSync(partition)
-    const end = (logEnds[leader] ?? 0) + (isAppending ? recordsPerStep : 0)
+    const before = logEnds[leader] ?? 0
+    const end = partition.isr.length >= neededInSync(partition) ? append(cluster, partition, ms) : before
     logEnds[leader] = end
-    for (const id of replicas) if (id !== leader) follow(cluster, partition, id, end, hasController)
+    for (const id of replicas) if (id !== leader) follow(cluster, partition, id, end - before, hasController)
     // From Kafka 3.7, the high watermark does not advance under min ISR.
     if (partition.isr.length >= neededInSync(partition))
       partition.highWatermark = partition.isr.reduce((min, id) => Math.min(min, logEnds[id] ?? 0), end)
+    cleanLog(cluster, partition, ms)
   }
   partition.write = writeOutcome(cluster, partition)
 }
 
-function follow(cluster: Cluster, partition: Partition, id: number, end: number, hasController: boolean): void {
+/** How many records a follower outside the ISR copies in a second in which the leader has appended `appended`. */
+function catchUpOf({ producers: { load }, isThrottled }: Partition, appended: number): number {
+  const flooded = Math.max(0, appended - defaultRecordsPerSecond)
+  if (load === undefined) return flooded + (isThrottled ? throttledPerStep : catchUpPerStep)
+  return appended + Math.ceil((isThrottled ? throttledBytes : catchUpBytes) / recordBytesOf(load))
+}
+
+function follow(cluster: Cluster, partition: Partition, id: number, appended: number, hasController: boolean): void {
   const { now, timeouts, setup } = cluster
   const { isr, logEnds, caughtUpAt } = partition
+  const end = logEnds[partition.leader] ?? 0
   const isInSync = isr.includes(id)
   const fetches = canFetch(cluster, partition, id)
-  if (fetches && logEnds[id] === 0) logEnds[id] = Math.max(0, end - retainedRecords)
-  const copied = partition.isThrottled ? throttledPerStep : catchUpPerStep
-  if (fetches) logEnds[id] = isInSync ? end : Math.min(end, (logEnds[id] ?? 0) + copied)
+  if (fetches && logEnds[id] === 0 && partition.producers.load === undefined)
+    logEnds[id] = Math.max(0, end - retainedRecords)
+  const from = Math.max(logEnds[id] ?? 0, partition.log.start)
+  if (fetches) logEnds[id] = isInSync ? end : Math.min(end, from + catchUpOf(partition, appended))
   const isCaughtUp = logEnds[id] === end
   if (isCaughtUp && fetches) caughtUpAt[id] = now
   if (!hasController) return
