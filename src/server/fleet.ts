@@ -101,9 +101,10 @@ export class Fleet {
 
   #slotsFor({ stateFile = '' }: Config): DiskSlots {
     const directory = dirname(stateFile)
-    const slots = this.#directories.get(directory) ?? new DiskSlots(stateFileSlots.perDirectory, this.#disk)
-    this.#directories.set(directory, slots)
-    return slots
+    return this.#directories.getOrInsertComputed(
+      directory,
+      () => new DiskSlots(stateFileSlots.perDirectory, this.#disk),
+    )
   }
 
   #setMembers(configs: ReadonlyMap<string, Config>): void {

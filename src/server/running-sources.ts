@@ -184,8 +184,7 @@ export class RunningSources {
   #addRunner<Name extends FactName>(name: Name, createSource: Creators[Name]): void {
     const store = this.#store
     const { maxAgeMs } = this.#deps.paceOf?.(name) ?? sources[name].pace
-    const counters = this.#counters.get(name) ?? store.addSource(name, maxAgeMs)
-    this.#counters.set(name, counters)
+    const counters = this.#counters.getOrInsertComputed(name, () => store.addSource(name, maxAgeMs))
     const source = createSource(counters)
     if (source instanceof CanarySource) this.#canary = source
     counters.expect(source.apis)

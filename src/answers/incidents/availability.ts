@@ -157,9 +157,7 @@ export class AvailabilityRecorder {
     for (const [name, topic] of only === undefined ? this.#topics : [[only, this.#topics.get(only)] as const]) {
       if (topic === undefined) continue
       const { appearedAt, isInternal, days } = topic
-      const group = groups.get(topic)
-      if (group === undefined) groups.set(topic, { appearedAt, isInternal, days, names: [name] })
-      else group.names.push(name)
+      groups.getOrInsert(topic, { appearedAt, isInternal, days, names: [] }).names.push(name)
     }
     return this.#calendar && { calendar: this.#calendar, cluster: this.#cluster, topics: [...groups.values()] }
   }

@@ -117,9 +117,5 @@ export const hasLostWrites = ({ days }: TopicDays): boolean =>
 /** Calls `compute` once for each key, so that what was shared before a change is shared after it. */
 export function shared<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const values = new Map<Key, Value>()
-  return (key) => {
-    const value = values.get(key) ?? compute(key)
-    values.set(key, value)
-    return value
-  }
+  return (key) => values.getOrInsertComputed(key, compute)
 }

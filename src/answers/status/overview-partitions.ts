@@ -152,9 +152,7 @@ function placementsOf(state: State, rows: readonly number[]): readonly PlacedRow
     const replicas = replicasOf(state, row)
     const key = JSON.stringify(replicas)
     if (!placements.has(key) && placements.size === maxPlacements) break
-    const placement = placements.get(key) ?? { rows: [], replicas }
-    placement.rows.push(row)
-    placements.set(key, placement)
+    placements.getOrInsert(key, { rows: [], replicas }).rows.push(row)
   }
   return [...placements.values()]
 }

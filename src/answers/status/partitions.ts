@@ -61,9 +61,7 @@ const subjectsByState = memoize<PartitionHealth, Map<number, PartitionSubject>>(
 /** Names the partitions that are in a health state. */
 export function subjectIn(health: PartitionHealth, state: number): PartitionSubject {
   const subjects = subjectsByState(health)
-  const subject = subjects.get(state) ?? withUsersFirst(health, (row) => health.state[row] === state)
-  subjects.set(state, subject)
-  return subject
+  return subjects.getOrInsertComputed(state, () => withUsersFirst(health, (row) => health.state[row] === state))
 }
 
 const maxTopics = 10

@@ -84,13 +84,11 @@ export class BrokerIdentity {
   }
 
   #identificationOf(connection: Connection): Identification {
-    const state = this.#identifications.get(connection) ?? {
+    return this.#identifications.getOrInsertComputed(connection, () => ({
       triedIds: new Set(),
       brokerId: undefined,
       isHopeless: false,
-    }
-    this.#identifications.set(connection, state)
-    return state
+    }))
   }
 }
 

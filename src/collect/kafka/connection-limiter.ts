@@ -76,9 +76,10 @@ export class ConnectionLimiter {
 
   #permitsOf(address: Address): BrokerPermits {
     const text = addressText(address)
-    const permits = this.#brokers.get(text) ?? new BrokerPermits(this.#random, () => this.#brokers.delete(text))
-    this.#brokers.set(text, permits)
-    return permits
+    return this.#brokers.getOrInsertComputed(
+      text,
+      () => new BrokerPermits(this.#random, () => this.#brokers.delete(text)),
+    )
   }
 }
 

@@ -98,9 +98,8 @@ function combinedAssignment(members: readonly Member[]): Assignment | undefined 
   for (const { assignment } of members) {
     if (assignment === undefined) return undefined
     for (const [topic, partitions] of assignment) {
-      const all = combined.get(topic) ?? new Set()
+      const all = combined.getOrInsertComputed(topic, () => new Set())
       for (const partition of partitions) all.add(partition)
-      combined.set(topic, all)
     }
   }
   return new Map([...combined].map(([topic, partitions]) => [topic, [...partitions]]))

@@ -33,8 +33,7 @@ let isServing = false
  * slices of one owner run in the order of the calls.
  */
 export function nextSlice(owner: object = anyOwner): Promise<void> {
-  const account = accounts.get(owner) ?? { usedMs: 0, waiting: [] }
-  accounts.set(owner, account)
+  const account = accounts.getOrInsert(owner, { usedMs: 0, waiting: [] })
   account.usedMs = Math.max(account.usedMs, servedAtMs)
   waitingAccounts.add(account)
   const slice = new Promise<void>((resolve) => account.waiting.push(resolve))

@@ -45,7 +45,7 @@ function parse(text: string): ReadonlyMap<string, readonly string[]> {
   for (const line of text.split('\n')) {
     const [address = '', ...names] = line.replace(/#.*/, '').trim().toLowerCase().split(/\s+/)
     if (net.isIP(address) === 0) continue
-    for (const name of names) byName.set(name, (byName.get(name) ?? new Set<string>()).add(address))
+    for (const name of names) byName.getOrInsertComputed(name, () => new Set()).add(address)
   }
   return new Map([...byName].map(([name, addresses]) => [name, [...addresses]]))
 }

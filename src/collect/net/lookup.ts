@@ -97,8 +97,9 @@ async function resolveName(host: string): Promise<Result<readonly string[]>> {
   if (!isQueued(host)) return lookup
   const early = await deadline(lookup, askDirectlyAfterMs)
   if (early !== undefined || !isQueued(host)) return lookup
-  const query = pendingQueries.get(host) ?? askNameServers(host).finally(() => pendingQueries.delete(host))
-  pendingQueries.set(host, query)
+  const query = pendingQueries.getOrInsertComputed(host, () =>
+    askNameServers(host).finally(() => pendingQueries.delete(host)),
+  )
   const found = query.then((addresses) => (addresses.length > 0 ? success(cacheAddresses(host, addresses)) : undefined))
   return (await Promise.race([lookup, found])) ?? lookup
 }

@@ -138,9 +138,8 @@ export class PodLogs {
     for (const [name, residents] of [...byPod].slice(0, maxOrigins)) {
       const home = residents[0]?.[1]
       if (home === undefined) continue
-      const followed = this.#followed.get(name) ?? this.#follow(client, home)
+      const followed = this.#followed.getOrInsertComputed(name, () => this.#follow(client, home))
       followed.servers = residents.flatMap(([id, { container }]) => (container === home.container ? id : []))
-      this.#followed.set(name, followed)
       this.#reportState(followed)
     }
   }

@@ -98,9 +98,7 @@ function addDuePartitions(
 ): void {
   for (const { topic, partition, ...reported } of partitions) {
     if (due.get(topic)?.has(partition) !== true) continue
-    const byPartition = into.get(topic) ?? new Map<number, EligibleReplicas>()
-    byPartition.set(partition, reported)
-    into.set(topic, byPartition)
+    into.getOrInsertComputed(topic, () => new Map()).set(partition, reported)
   }
 }
 

@@ -260,7 +260,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     if (![...listed.values()].every(({ host }) => isConnectableHost(host) && (allowsLoopback || !isLoopback(host))))
       return
     const now = this.setup.clock().mono
-    const areKnown = listed.size === this.#voters.size && [...listed.keys()].every((text) => this.#voters.has(text))
+    const areKnown = listed.size === this.#voters.size && this.#voters.isSupersetOf(listed)
     if (areKnown || now - this.#votersSince < minVoterChangeIntervalMs) return
     this.#votersSince = now
     this.#probeOnly(new Set(listed.keys()))
@@ -293,7 +293,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
    * controllers. Once a majority of the quorum's listed voters has responded, the listed voters are used instead.
    */
   get #counted(): ReadonlySet<string> {
-    const reached = [...this.#voters].filter((text) => this.#haveAnswered.has(text)).length
+    const reached = this.#voters.intersection(this.#haveAnswered).size
     return reached * 2 > this.#voters.size ? this.#voters : this.#configured
   }
 

@@ -64,7 +64,7 @@ export class SourceCounters implements Counters {
 
   /** Makes the counters of these APIs start at 0. */
   expect(apis: readonly string[]): void {
-    for (const api of apis) this.#sent.set(api, this.#sent.get(api) ?? 0)
+    for (const api of apis) this.#sent.getOrInsert(api, 0)
     this.#cachedStatus = undefined
   }
 
@@ -119,9 +119,8 @@ export class SourceCounters implements Counters {
 
   #count(target: string, reason: string): void {
     const label = this.#errors.has(target) || this.#errors.size < maxTargets ? target : 'other'
-    const reasons = this.#errors.get(label) ?? new Map<string, number>()
+    const reasons = this.#errors.getOrInsertComputed(label, () => new Map())
     reasons.set(reason, (reasons.get(reason) ?? 0) + 1)
-    this.#errors.set(label, reasons)
     this.#cachedStatus = undefined
   }
 }

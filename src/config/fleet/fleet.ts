@@ -145,7 +145,7 @@ function inherit(cluster: string, entry: Layer, defaults: Layer): Layer {
   return {
     given: new Map([...inherited.given, ...ownGiven]),
     settings,
-    bad: new Set([...inherited.bad, ...entry.bad]),
+    bad: inherited.bad.union(entry.bad),
     stored: entry.stored,
     ofControllers: entry.ofControllers,
   }

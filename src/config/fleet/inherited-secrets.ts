@@ -48,8 +48,7 @@ export function inheritedSecretsCheck(defaults: Layer): Check {
     for (const [option, valueOf] of purposes) {
       const value = valueOf(settings)
       if (value === undefined) continue
-      const first = intended.get(option) ?? { value, by: `that of the cluster ${cluster}` }
-      intended.set(option, first)
+      const first = intended.getOrInsert(option, { value, by: `that of the cluster ${cluster}` })
       // Skip different Kerberos user names, because another check refuses them with its own message.
       if (first.value === value || (option === 'sasl.username' && recipientOf(settings) === 'kerberos')) continue
       problem(

@@ -142,11 +142,7 @@ export function mapRows(from: Layout, to: Layout): Int32Array {
 const indexed = new WeakMap<Layout, ReadonlyMap<string, Topic>>()
 
 export function topicsByName(layout: Layout): ReadonlyMap<string, Topic> {
-  const known = indexed.get(layout)
-  if (known !== undefined) return known
-  const byName = new Map(layout.topics.map((topic) => [topic.name, topic]))
-  indexed.set(layout, byName)
-  return byName
+  return indexed.getOrInsertComputed(layout, () => new Map(layout.topics.map((topic) => [topic.name, topic])))
 }
 
 /** The row of a partition, or -1 if the topic has no partition with that number. */

@@ -36,7 +36,7 @@ function areSameInputs(a: readonly unknown[], b: readonly unknown[]): boolean {
 export function isSameInput(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (Array.isArray(a) && Array.isArray(b)) return a.length === b.length && a.every((item, i) => item === b[i])
-  if (a instanceof Set && b instanceof Set) return a.size === b.size && [...a].every((item) => b.has(item))
+  if (a instanceof Set && b instanceof Set) return a.size === b.size && a.isSubsetOf(b)
   if (!(a instanceof Map && b instanceof Map) || a.size !== b.size) return false
   for (const [key, value] of a) if (!b.has(key) || b.get(key) !== value) return false
   return true

@@ -32,9 +32,7 @@ export function fleetRoutes(deps: FleetDeps): Express {
   // The routes of each cluster. The map is weak, so that the routes are freed when a reload removes their cluster.
   const tables = new WeakMap<FleetCluster, readonly Page[]>()
   const tableOf = (cluster: FleetCluster): readonly Page[] => {
-    const table = tables.get(cluster) ?? memberTable(deps, cluster)
-    tables.set(cluster, table)
-    return table
+    return tables.getOrInsertComputed(cluster, () => memberTable(deps, cluster))
   }
 
   function find({ path }: Request): Page | undefined {

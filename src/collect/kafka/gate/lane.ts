@@ -476,10 +476,9 @@ export class Lane implements LaneState {
     entry.isAnswered = true
     this.#sent = this.#sent.filter((other) => other !== entry)
     this.#limits.answered(api, now - this.#firstSince)
-    const responseTime = this.#responseTimes.get(api) ?? new LaneTimes()
+    const responseTime = this.#responseTimes.getOrInsertComputed(api, () => new LaneTimes())
     const wasBrokerSlow = this.#setup.probeMs() > slowResponseMs || this.#setup.probeFailedAt() >= this.#firstSince
     responseTime.note({ tookMs: Math.max(0, unblockedNow() - this.#firstSinceUnblocked), wasBrokerSlow }, now)
-    this.#responseTimes.set(api, responseTime)
     this.repeats.forget()
     if (api === 'Fetch') this.#abandonedAt = []
     if (throttleMs > 0) this.#throttledAt = now

@@ -67,9 +67,7 @@ const outOfSync = memoize(
       if ((leader[row] ?? -1) < 0 || listLength(isr, row) >= listLength(replicas, row)) continue
       for (const id of listOf(replicas, row)) {
         if (listHas(isr, row, id) || listHas(offline, row, id) || adding.get(row)?.includes(id)) continue
-        const rows = brokers.get(id) ?? []
-        rows.push(row)
-        brokers.set(id, rows)
+        brokers.getOrInsert(id, []).push(row)
       }
     }
     return brokers

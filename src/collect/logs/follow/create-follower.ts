@@ -208,10 +208,9 @@ class FileFollower implements LogFollower {
     const since =
       sinceMs === undefined ? undefined : { birthMs: sinceMs - discoveryGapMs, mtimeMs: sinceMs - discoveryGapMs }
     const begin = { current: undefined, rotated: [], since, isNew: previousScanMs !== undefined || fromStart }
-    const followed = this.#paths.get(path) ?? new FollowedPath(path, origin, this.#deps, begin)
+    const followed = this.#paths.getOrInsertComputed(path, () => new FollowedPath(path, origin, this.#deps, begin))
     followed.origin = origin
     followed.isFollowed = true
-    this.#paths.set(path, followed)
     // For explicit paths, the configuration check has already logged this warning.
     if (isGlob && this.#deps.mounts.isMountedAlone(path)) {
       events.warn(

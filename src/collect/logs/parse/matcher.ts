@@ -186,7 +186,7 @@ class PatternIndex {
 
   add(begins: string, candidate: Candidate): void {
     const key = begins.slice(0, 4)
-    this.#candidates.set(key, [...(this.#candidates.get(key) ?? []), candidate])
+    this.#candidates.getOrInsert(key, []).push(candidate)
   }
 
   at(text: string, at: number): readonly Candidate[] {

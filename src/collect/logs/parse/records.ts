@@ -224,9 +224,7 @@ function fieldsOf(record: object): Fields {
         const value = unpacked(given, name?.role)
         if (typeof value === 'object' && value !== null && !Array.isArray(value)) nested.push([path, value])
         else if (name !== undefined && (typeof value === 'string' || typeof value === 'number')) {
-          const known = fields.get(name.role) ?? []
-          known.push({ value, rank: name.rank, depth, owner })
-          fields.set(name.role, known)
+          fields.getOrInsert(name.role, []).push({ value, rank: name.rank, depth, owner })
         }
       }
     }

@@ -80,14 +80,10 @@ export class Tallies {
 
   #tallyOf(component: LogComponent, event: string): Writable<EventTally> {
     const key = `${component} ${event}`
-    const tally = this.#events.get(key) ?? { component, event, count: 0, lastAt: undefined }
-    this.#events.set(key, tally)
-    return tally
+    return this.#events.getOrInsert(key, { component, event, count: 0, lastAt: undefined })
   }
 
   #linesOf(component: LogComponent): Record<LogLevel, number> {
-    const counts = this.#lines.get(component) ?? { trace: 0, debug: 0, info: 0, warn: 0, error: 0, fatal: 0 }
-    this.#lines.set(component, counts)
-    return counts
+    return this.#lines.getOrInsert(component, { trace: 0, debug: 0, info: 0, warn: 0, error: 0, fatal: 0 })
   }
 }

@@ -69,8 +69,7 @@ export class SlowLeaders<Read> {
   readIfDue(broker: AnsweringBroker, hasSlowCommits: boolean, read: () => Promise<Read>): void {
     const { clock, pace } = this.#setup
     const now = clock().mono
-    const leader = this.#leaders.get(broker.id) ?? { startedAt: -Infinity, isBeingRead: false, isUrgent: false }
-    this.#leaders.set(broker.id, leader)
+    const leader = this.#leaders.getOrInsert(broker.id, { startedAt: -Infinity, isBeingRead: false, isUrgent: false })
     leader.isUrgent ||= hasSlowCommits
     const isDue = leader.isUrgent || now - leader.startedAt >= minIntervalShare * pace.calmMs
     if (leader.isBeingRead || leader.result !== undefined || !isDue) return

@@ -127,7 +127,7 @@ function clustersBelow(files: readonly string[], clusterOf: (file: string) => st
   const below = new Map<string, Set<string>>()
   for (const file of files) {
     for (const directory of directoriesOf(file))
-      below.set(directory, (below.get(directory) ?? new Set<string>()).add(clusterOf(file)))
+      below.getOrInsertComputed(directory, () => new Set()).add(clusterOf(file))
   }
   return below
 }

@@ -90,7 +90,7 @@ function timeShiftsOf({ files, events }: ParsedLogs): Map<string, number> {
   const byFile = new Map<string, ZoneGroup>()
   for (const event of events) {
     const { at, file } = event
-    const group = byFile.get(file) ?? {
+    const group = byFile.getOrInsertComputed(file, () => ({
       shifts: new Map([[file, 0]]),
       common: new Map<string, number>(),
       expired: [],
@@ -99,8 +99,7 @@ function timeShiftsOf({ files, events }: ParsedLogs): Map<string, number> {
       isZooKeeper: event.component === 'zookeeper',
       from: at,
       until: at,
-    }
-    byFile.set(file, group)
+    }))
     group.from = Math.min(group.from, at)
     group.until = Math.max(group.until, at)
     const name = commonNameOf(event)
@@ -221,7 +220,7 @@ function firstMatch(
  * epochs, which would look like the same events in another time zone.
  */
 const areOfTwoClusters = (first: ZoneGroup, second: ZoneGroup): boolean =>
-  first.clusters.size > 0 && second.clusters.size > 0 && ![...second.clusters].some((id) => first.clusters.has(id))
+  first.clusters.size > 0 && second.clusters.size > 0 && first.clusters.isDisjointFrom(second.clusters)
 
 function sameTimes(first: ZoneGroup, second: ZoneGroup): number | undefined {
   const isOverlapping = first.from <= second.until && second.from <= first.until

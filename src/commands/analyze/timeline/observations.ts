@@ -284,7 +284,7 @@ function formerControllersIn(
     } else if (elected !== undefined && peer !== undefined && self === processes.writerOf(elected)) {
       if (event.event !== 'kafka_broker_started' && event.event !== 'kafka_broker_failed') continue
       if (event.event === 'kafka_broker_started' && former.has(peer) && !known.has(peer))
-        gone.set(elected, [...(gone.get(elected) ?? []), peer])
+        gone.getOrInsert(elected, []).push(peer)
       known.add(peer)
     }
   }

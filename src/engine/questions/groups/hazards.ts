@@ -154,9 +154,7 @@ function findHazards(situation: Situation, kind: HazardKind): ReadonlyMap<string
       const outcome = counts(topic) ? checks[kind](topic, verdict, poll, situation) : 'ruled_out'
       if (typeof outcome === 'string') continue
       const begins = outcome.isConfirmed && mayBeginAlert(verdict, topic.limit, poll.nowMs)
-      const ofGroup = found.get(verdict.id) ?? []
-      ofGroup.push({ ...outcome, kind, id: verdict.id, topic, begins })
-      found.set(verdict.id, ofGroup)
+      found.getOrInsert(verdict.id, []).push({ ...outcome, kind, id: verdict.id, topic, begins })
     }
   }
   for (const ofGroup of found.values()) ofGroup.sort(worstFirst)

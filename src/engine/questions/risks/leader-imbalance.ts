@@ -33,8 +33,8 @@ const movableLeaders = memoize(({ leader, replicas, isr }: Partitions) => {
     const current = leader[row] ?? -1
     const preferred = replicas.values[replicas.starts[row] ?? 0] ?? -1
     if (current < 0 || current === preferred || !listHas(isr, row, preferred)) continue
-    const byPreferred = byLeader.get(current) ?? new Map<number, number>()
-    byLeader.set(current, byPreferred.set(preferred, (byPreferred.get(preferred) ?? 0) + 1))
+    const byPreferred = byLeader.getOrInsertComputed(current, () => new Map())
+    byPreferred.set(preferred, (byPreferred.get(preferred) ?? 0) + 1)
   }
   return byLeader
 })

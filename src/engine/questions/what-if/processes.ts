@@ -47,12 +47,10 @@ export function failingServers(situation: Situation): Stop {
 }
 
 export function exceptServers(stop: Stop, others: Stop): Stop {
-  const less = <Name>(names: ReadonlySet<Name>, taken: ReadonlySet<Name>): ReadonlySet<Name> =>
-    new Set([...names].filter((name) => !taken.has(name)))
   return {
-    brokers: less(stop.brokers, others.brokers),
-    controllers: less(stop.controllers, others.controllers),
-    zookeepers: less(stop.zookeepers, others.zookeepers),
+    brokers: stop.brokers.difference(others.brokers),
+    controllers: stop.controllers.difference(others.controllers),
+    zookeepers: stop.zookeepers.difference(others.zookeepers),
   }
 }
 

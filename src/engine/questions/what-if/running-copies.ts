@@ -57,9 +57,7 @@ const holdersOf = memoize(
       )
       if (running.some((id) => listHas(table.memory.lastNonEmptyIsr, row, id))) return
       for (const brokers of bestCopies(running, (id) => endOf(id, row), committed?.[row] ?? Number.NaN)) {
-        const entry = holders.get(brokers.join()) ?? { brokers, first: row, count: 0 }
-        entry.count++
-        holders.set(brokers.join(), entry)
+        holders.getOrInsert(brokers.join(), { brokers, first: row, count: 0 }).count++
       }
     })
     return [...holders.values()]

@@ -20,9 +20,7 @@ type Shares = ReadonlyMap<number, Share>
 type OpenShares = Map<number, { first: number; count: number }>
 
 function addRow(shares: OpenShares, id: number, row: number): void {
-  const share = shares.get(id)
-  if (share === undefined) shares.set(id, { first: row, count: 1 })
-  else share.count++
+  shares.getOrInsert(id, { first: row, count: 0 }).count++
 }
 
 function addMembers(shares: OpenShares, { isr }: PartitionTable, row: number): void {
@@ -120,9 +118,8 @@ export const isrPeers = memoize((table: PartitionTable): ReadonlyMap<number, Rea
   for (let row = 0; row < table.leader.length; row++) {
     const members = isCanary(table, row) ? [] : listOf(table.isr, row)
     for (const id of members) {
-      const known = peers.get(id) ?? new Set<number>()
+      const known = peers.getOrInsertComputed(id, () => new Set())
       for (const other of members) known.add(other)
-      peers.set(id, known)
     }
   }
   return peers

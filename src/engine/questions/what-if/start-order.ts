@@ -181,9 +181,9 @@ function summarize(partitions: Iterable<Partition>, running: ReadonlySet<number>
     const outOfSync = ascending([...replicas].filter((id) => !inSync.includes(id)))
     if (outOfSync.length === 0) continue
     const key = `${ascending(inSync).join()} ${outOfSync.join()}`
-    const risk = risks.get(key) ?? { inSync: ascending(inSync), outOfSync, topics: new Set<string>() }
-    risk.topics.add(topic)
-    risks.set(key, risk)
+    risks
+      .getOrInsertComputed(key, () => ({ inSync: ascending(inSync), outOfSync, topics: new Set<string>() }))
+      .topics.add(topic)
   }
   return { lastCopies, inSyncCounts, behind, risks: [...risks.values()], uncleanTopics }
 }

@@ -162,9 +162,7 @@ function effectsOf(cluster: Replicas, { atRisk, effects }: Survey, stopping: Sto
     return findEffects(cluster, stopping, groupPartitions(cluster.table, isAffected))
   }
   const key = keyOf(id, stopping)
-  const found = effects.get(key) ?? findEffects(cluster, stopping, atRisk.get(id) ?? [])
-  effects.set(key, found)
-  return found
+  return effects.getOrInsertComputed(key, () => findEffects(cluster, stopping, atRisk.get(id) ?? []))
 }
 
 /**
@@ -461,9 +459,7 @@ const takeSurvey = memoize((replicas: Replicas, withTurn: ReadonlySet<number>): 
   const isAtRisk = (row: number): boolean => needsReplicas(table, row) && !hasSpareReplica(replicas, withTurn, row)
   for (const group of groupPartitions(table, isAtRisk)) {
     for (const id of listOf(table.replicas, group.row)) {
-      const groups = atRisk.get(id) ?? []
-      groups.push(group)
-      atRisk.set(id, groups)
+      atRisk.getOrInsert(id, []).push(group)
       if (listHas(table.offline, group.row, id) && canTakeOver(replicas, id)) withOfflineReplicas.add(id)
     }
   }

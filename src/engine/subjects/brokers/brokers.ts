@@ -139,7 +139,7 @@ function hiddenBrokers(topology: Topology): ReadonlySet<number> {
   } = topology
   const hidden = new Set<number>()
   const listed = new Set([noLeader, ...brokers.map(({ id }) => id)])
-  if ([...countIds(leader).keys()].every((id) => listed.has(id))) return hidden
+  if (listed.isSupersetOf(countIds(leader))) return hidden
   for (let row = 0; row < leader.length; row++) {
     if (listed.has(leader[row] ?? noLeader)) continue
     for (const id of listOf(isr, row)) if (!listed.has(id)) hidden.add(id)

@@ -33,6 +33,6 @@ function updatedTopics(
     if (uncleanElection === true && exists(topic)) topics.add(topic)
     if (uncleanElection === false) topics.delete(topic)
   }
-  const isSame = topics.size === before.size && [...topics].every((topic) => before.has(topic))
+  const isSame = topics.size === before.size && topics.isSubsetOf(before)
   return isSame ? before : topics
 }

@@ -285,11 +285,10 @@ export class PartitionJudge {
     for (const { usage } of this.topics) {
       for (let row = usage.firstRow; row < usage.endRow; row++) {
         const member = this.memberAt(row)
-        const work = byMember.get(member) ?? { ...noWork }
+        const work = byMember.getOrInsert(member, { ...noWork })
         readCommitHistory(usage.pasts, row, commitHistory)
         work.sinceCommitMs = Math.min(work.sinceCommitMs, commitHistory.sinceCommitMs)
         work.sinceBusyMs = Math.min(work.sinceBusyMs, commitHistory.sinceBusyMs)
-        byMember.set(member, work)
         byRow.set(row, work)
       }
     }
@@ -304,8 +303,7 @@ function ownersIn(group: Group): Owners {
   const owners = new Map<string, Map<number, Member>>()
   for (const member of membersOf(group)) {
     for (const [topic, partitions] of member.assignment ?? []) {
-      const ofTopic = owners.get(topic) ?? new Map<number, Member>()
-      owners.set(topic, ofTopic)
+      const ofTopic = owners.getOrInsertComputed(topic, () => new Map())
       for (const partition of partitions) ofTopic.set(partition, member)
     }
   }

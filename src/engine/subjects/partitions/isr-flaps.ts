@@ -174,10 +174,8 @@ interface IsrChange {
 function isrChanges(before: PartitionVerdicts, after: PartitionVerdicts, rowsBefore: Int32Array): readonly IsrChange[] {
   const byLeader = new Map<number, Map<number, IsrChange>>()
   const changeOf = (follower: number, leader: number): IsrChange => {
-    const byFollower = byLeader.get(leader) ?? new Map<number, IsrChange>()
-    const change = byFollower.get(follower) ?? { follower, leader, left: 0, joined: 0, topics: new Set() }
-    byLeader.set(leader, byFollower.set(follower, change))
-    return change
+    const byFollower = byLeader.getOrInsertComputed(leader, () => new Map())
+    return byFollower.getOrInsertComputed(follower, () => ({ follower, leader, left: 0, joined: 0, topics: new Set() }))
   }
   // Compare the partition memories rather than the topologies. The memory ignores metadata from a lagging broker, which
   // would look as if a change had been undone.

@@ -5,9 +5,7 @@ import type { Partitions } from '../../../model/facts/topology.ts'
 const rowsByLeader = memoize(({ leader }: Partitions): ReadonlyMap<number, readonly number[]> => {
   const index = new Map<number, number[]>()
   leader.forEach((id, row) => {
-    const rows = index.get(id)
-    if (rows === undefined) index.set(id, [row])
-    else rows.push(row)
+    index.getOrInsertComputed(id, () => []).push(row)
   })
   return index
 })

@@ -299,7 +299,7 @@ function strictBrokers(before: ReadonlySet<number> | undefined, configs: Configs
   // assumes that the brokers' Kafka versions have not changed.
   if (before !== undefined && (configs?.brokers.size ?? 0) === 0) return before
   const strict = new Set([...(configs?.brokers ?? [])].flatMap(([id, { isStrict }]) => (isStrict === true ? [id] : [])))
-  return before?.size === strict.size && [...strict].every((id) => before.has(id)) ? before : strict
+  return before?.size === strict.size && strict.isSubsetOf(before) ? before : strict
 }
 
 /**

@@ -29,11 +29,10 @@ export function countOutOfSync(
     for (let i = replicas.starts[row] ?? 0; i < end; i++) {
       const id = replicas.values[i] ?? -1
       if (listHas(isr, row, id)) continue
-      const counts = byBroker.get(id) ?? { dropped: 0, adding: 0, leaders: new Set() }
+      const counts = byBroker.getOrInsertComputed(id, () => ({ dropped: 0, adding: 0, leaders: new Set() }))
       if (adding.get(row)?.includes(id) === true) counts.adding++
       else counts.dropped++
       counts.leaders.add(leaderId)
-      byBroker.set(id, counts)
     }
   }
   return byBroker

@@ -361,14 +361,16 @@ class LinkTally {
   }
 
   of(follower: number, leader: number): LinkDraft {
-    let byLeader = this.#byFollower.get(follower)
-    if (byLeader === undefined) this.#byFollower.set(follower, (byLeader = new Map<number, LinkDraft>()))
-    let link = byLeader.get(leader)
-    if (link === undefined) {
-      link = { follower, leader, copiedAfter: -Infinity, caughtUpAfter: -Infinity, stuck: [], waits: [], keepingUp: [] }
-      byLeader.set(leader, link)
-    }
-    return link
+    const byLeader = this.#byFollower.getOrInsertComputed(follower, () => new Map())
+    return byLeader.getOrInsertComputed(leader, () => ({
+      follower,
+      leader,
+      copiedAfter: -Infinity,
+      caughtUpAfter: -Infinity,
+      stuck: [],
+      waits: [],
+      keepingUp: [],
+    }))
   }
 }
 

@@ -71,7 +71,7 @@ export function judgeThrottles(partitions: Partitions, configs: Configs | undefi
         if (id === leaderId || !(throttles('follower', row, id) || (!isInSync && throttles('leader', row, leaderId))))
           continue
         const rows = isInSync ? inSync : rowsByFollower
-        rows.set(id, (rows.get(id) ?? new Set<number>()).add(row))
+        rows.getOrInsertComputed(id, () => new Set()).add(row)
       }
     }
   }

@@ -166,7 +166,7 @@ function nextJoinTimes(
 
 function withoutLagging(voters: ReadonlySet<number>, quorum: QuorumDescription): ReadonlySet<number> {
   const lagging = laggingVoters(quorum)
-  return new Set([...voters].filter((id) => !lagging.has(id)))
+  return voters.difference(lagging)
 }
 
 /** What the probes of the brokers reveal about the quorum. */

@@ -118,7 +118,7 @@ function restartsWait(
 
 /** Whether no broker has a session. The brokers keep serving, but none of them can become a leader. */
 function isCutOff(brokers: BrokerVerdicts, alive: ReadonlySet<number>): boolean {
-  return ![...brokers.keys()].some((id) => alive.has(id))
+  return alive.isDisjointFrom(brokers)
 }
 
 /**

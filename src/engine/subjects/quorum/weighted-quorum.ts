@@ -31,9 +31,8 @@ export function weightedVoters(membership: Membership | undefined): readonly Wei
 export function weightedMargin(voters: readonly WeightedVoter[], isPresent: (id: number) => boolean): number {
   const groups = new Map<number, { readonly present: number[]; readonly missing: number[] }>()
   for (const { id, group, weight } of voters) {
-    const weights = groups.get(group) ?? { present: [], missing: [] }
+    const weights = groups.getOrInsert(group, { present: [], missing: [] })
     weights[isPresent(id) ? 'present' : 'missing'].push(weight)
-    groups.set(group, weights)
   }
   // For each group that has its majority: the fewest voter failures that would end that majority.
   // For each other group: the fewest voters that must come back to restore its majority.

@@ -114,7 +114,7 @@ function byFirst(pairs: readonly number[]): ReadonlyMap<number, ReadonlySet<numb
   const sets = new Map<number, Set<number>>()
   for (let i = 0; i < pairs.length; i += 2) {
     const [key = -1, value = -1] = pairs.slice(i, i + 2)
-    sets.set(key, (sets.get(key) ?? new Set<number>()).add(value))
+    sets.getOrInsertComputed(key, () => new Set()).add(value)
   }
   return sets
 }

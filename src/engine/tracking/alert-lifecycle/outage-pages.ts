@@ -52,7 +52,7 @@ export function withPagesEndingTogether(next: Decisions): Decisions {
   const pages = pagesOf(next)
   if (pages.length + next.openPages.size === 0) return next
   const shared = new Map(pages.filter(sharesIncident).map((page) => [page.key, page]))
-  const open = new Set([...next.openPages].filter((key) => shared.has(key)))
+  const open = next.openPages.intersection(shared)
   for (const decision of next.known) {
     const key = keyOf(decision, decision.agreement)
     if (decision.state === 'firing' && shared.get(key)?.holds === true) open.add(key)

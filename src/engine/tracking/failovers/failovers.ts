@@ -454,9 +454,7 @@ function affectedPartitions(records: readonly Failover[], { ledger, judgement: {
   const brokers = new Set(members.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])))
   const counts = countsByBrokers(from, partitions.replicas)
   const key = [...brokers].join()
-  const affected = counts.get(key) ?? countWithReplicaOn(brokers, from, partitions.replicas)
-  counts.set(key, affected)
-  return affected
+  return counts.getOrInsertComputed(key, () => countWithReplicaOn(brokers, from, partitions.replicas))
 }
 
 /**

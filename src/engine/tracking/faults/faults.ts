@@ -122,11 +122,7 @@ class Detector {
   }
 
   shown(kinds: readonly FaultKind[]): readonly Untyped[] {
-    return kinds.flatMap((kind) => {
-      const shown = this.#shown.get(kind) ?? this.#select(kind)
-      this.#shown.set(kind, shown)
-      return shown
-    })
+    return kinds.flatMap((kind) => this.#shown.getOrInsertComputed(kind, () => this.#select(kind)))
   }
 
   #applies({ withoutBrokers }: Row): boolean {

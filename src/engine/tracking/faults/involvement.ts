@@ -70,7 +70,7 @@ function findInvolved(situation: Situation, outage: PartitionOutage): Involved {
       if (follower === leader || (outage === 'under_min_isr' && listHas(isr, row, follower))) continue
       const key = `${follower} ${leader}`
       involved.brokers.add(follower)
-      involved.links.set(key, (involved.links.get(key) ?? new Set<string>()).add(topic))
+      involved.links.getOrInsertComputed(key, () => new Set()).add(topic)
     }
   }
   return involved

@@ -87,7 +87,7 @@ function explain({ condition, broker, kind }: ConditionState, facts: Facts, main
 }
 
 function isOnlyBrokerStopped({ judgement: { brokers, reachable } }: Facts, maintenance: Stop): boolean {
-  return reachable === false && brokers.size > 0 && [...brokers.keys()].every((id) => maintenance.brokers.has(id))
+  return reachable === false && brokers.size > 0 && maintenance.brokers.isSupersetOf(brokers)
 }
 
 /**
