@@ -30,10 +30,37 @@ export function endingAt(story: Story, second: number): Story {
 
 function simplerThan({ setup, acts }: Story): readonly Story[] {
   return [
+    ...fewerApplications({ setup, acts }),
     ...fewerActs(acts).map((simpler) => ({ setup, acts: simpler })),
     ...simplerSetups(setup, acts).map((simpler) => ({ setup: simpler, acts })),
     ...shorterActs(acts).map((simpler) => ({ setup, acts: simpler })),
   ]
+}
+
+/** Keeps one of several applications, with its own acts and topics. */
+function fewerApplications({ setup, acts }: Story): readonly Story[] {
+  const { applications = [], topics } = setup
+  if (applications.length < 2) return []
+  return applications.map((kept) => {
+    const unread = applications.flatMap((other) => other.topics).filter((name) => !kept.topics.includes(name))
+    return {
+      setup: { ...setup, applications: [kept], topics: topics.filter(({ name }) => !unread.includes(name)) },
+      acts: withoutActs(acts, (act) => 'application' in act && act.application !== kept.name),
+    }
+  })
+}
+
+/** The other acts keep their times, and the story its length. */
+function withoutActs(acts: readonly TimedAct[], isDropped: (act: TimedAct) => boolean): readonly TimedAct[] {
+  const kept: TimedAct[] = []
+  let after = 0
+  for (const act of acts) {
+    after += act.after
+    if (isDropped(act)) continue
+    kept.push({ ...act, after })
+    after = 0
+  }
+  return after === 0 ? kept : [...kept, { after, do: 'wait' }]
 }
 
 function fewerActs(acts: readonly TimedAct[]): readonly (readonly TimedAct[])[] {
@@ -68,6 +95,8 @@ function simplerSetups(setup: Setup, acts: readonly TimedAct[]): readonly Setup[
     'followsLogs',
     // Three combined voters need three brokers.
     ...(brokers < 3 && setup.combined === true ? [] : ['singleVoter']),
+    'groupLoadSeconds',
+    'applications',
     'timing',
   ].filter((key) => key in setup)
   const without = (key: string) => Object.fromEntries(Object.entries(setup).filter(([name]) => name !== key))

@@ -1,4 +1,5 @@
 /** A story is plain data: a cluster, and what happens to it. The same story always plays the same way. */
+import type { ApplicationSetup, ConsumerAct } from './applications/story.ts'
 import type { Load } from './kafka/traffic.ts'
 
 export interface Story {
@@ -38,6 +39,11 @@ export interface Setup {
   readonly followsLogs?: boolean
   /** Each broker has one log directory on a volume of this size, and exits when it is full. */
   readonly volumeBytes?: number
+  /** They need the topic `__consumer_offsets`. */
+  readonly applications?: readonly ApplicationSetup[]
+  /** How long a new group coordinator loads its groups. */
+  readonly groupLoadSeconds?: number
+  readonly offsetsRetentionMinutes?: number
   /** Decides when in each second the sources poll, and when the outputs are read. */
   readonly timing?: number
 }
@@ -116,6 +122,7 @@ export interface ExporterRestart {
 export type Act =
   | Operation
   | ExporterRestart
+  | ConsumerAct
   /**
    * The broker exits while it loads its logs. On a combined node, the controller runs until then. `isRetried`: a
    * supervisor repeats the attempt at once, until `start` or `heal` repairs the cause.

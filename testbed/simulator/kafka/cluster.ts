@@ -2,7 +2,7 @@
  * The simulated cluster as plain data, which can be forked. step.ts lets time pass, and faults.ts breaks things.
  *
  * The model has ZooKeeper, and KRaft with and without ELR. It has any number of brokers, sessions, elections, min ISR,
- * traffic, retention, failed, hung and full disks, blocked links and the canary. It changes once a second.
+ * traffic, retention, failed, hung and full disks, blocked links, consumer groups and the canary. It changes once a second.
  */
 import { assignReplicas } from '../../../src/model/facts/canary-topic.ts'
 import {
@@ -16,6 +16,7 @@ import {
   type Story,
   type TopicSetup,
 } from '../story.ts'
+import { noGroups, type Groups } from './groups.ts'
 import { writeTo, type Leadership, type Write } from './partition.ts'
 import { newLog, type Log } from './segments.ts'
 import { producersOf, type Producers } from './traffic.ts'
@@ -124,6 +125,7 @@ export interface Cluster {
   /** Sorted by topic and partition. A new topic replaces the list. */
   partitions: readonly Partition[]
   readonly voters: readonly Voter[]
+  readonly groups: Groups
   now: number
   quorumLeader: number | undefined
   quorumEpoch: number
@@ -165,6 +167,7 @@ export function createCluster(story: Story): Cluster {
       const isUp = setup.combined !== true || brokers[i]?.membership === 'member'
       return { id: firstVoter + i, isUp, since: 0, contactAt: isUp ? 0 : -Infinity }
     }),
+    groups: noGroups(),
     now: 0,
     quorumLeader: setup.singleVoter === true ? firstVoter : firstVoter + 1,
     quorumEpoch: 1,
@@ -199,6 +202,17 @@ export function withTopics(partitions: readonly Partition[], topics: readonly To
   )
 }
 
+/** Adds an empty partition to the topic of `sibling`, with the same replicas. */
+export function addPartition(cluster: Cluster, { topic, replicas, minIsr, producers }: Partition): Partition {
+  const index = cluster.partitions.filter((partition) => partition.topic === topic).length
+  const added = newPartition({ name: topic, minIsr }, index, replicas, producers)
+  added.highWatermark = 0
+  added.logEnds.fill(0)
+  cluster.partitions = withTopics([...cluster.partitions, added], [])
+  noteChange(cluster)
+  return added
+}
+
 function newBroker(id: number, { racks, firstBrokers, volumeBytes }: Setup, { sessionMs }: Timeouts): Broker {
   const isMember = firstBrokers?.includes(id) ?? true
   return {
@@ -225,7 +239,7 @@ function newBroker(id: number, { racks, firstBrokers, volumeBytes }: Setup, { se
 }
 
 function newPartition(
-  { name: topic, minIsr }: TopicSetup,
+  { name: topic, minIsr }: Omit<TopicSetup, 'replicas'>,
   index: number,
   replicas: readonly number[],
   producers: Producers,
@@ -254,6 +268,7 @@ function newPartition(
   }
 }
 
+/** A copy for a what-if. It has no consumer groups. */
 export function fork(cluster: Cluster): Cluster {
   return {
     ...cluster,
@@ -263,8 +278,9 @@ export function fork(cluster: Cluster): Cluster {
       ...p,
       logEnds: [...p.logEnds],
       caughtUpAt: [...p.caughtUpAt],
-      log: { ...p.log },
+      log: { ...p.log, appends: undefined },
     })),
+    groups: noGroups(),
   }
 }
 

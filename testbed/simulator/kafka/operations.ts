@@ -1,4 +1,5 @@
 /** Planned work on the simulated cluster. An operation that is impossible in the current state does nothing. */
+import { plannedActions } from '../applications/story.ts'
 import { assignmentOf, canaryTopic, type Act, type Operation } from '../story.ts'
 import { brokerOf, canaryTopicOn, canFailOver, noteChange, withTopics, type Broker, type Cluster } from './cluster.ts'
 import { actOnBroker } from './faults.ts'
@@ -22,6 +23,7 @@ export function isOperation(act: Act): act is Operation {
 export function isPlanned(act: Act): boolean {
   return (
     isOperation(act) ||
+    plannedActions.includes(act.do) ||
     // These do nothing to the cluster, so they excuse no alert.
     ['restart-exporter', 'start-twice', 'miss-lines'].includes(act.do) ||
     ['roll', 'take-turn', 'use-turns', 'try-turns', 'set-min-isr', 'elect-preferred', 'reload', 'wait'].includes(act.do)

@@ -2,6 +2,7 @@
  * The segments of a partition's log, under retention and compaction. All replicas roll and clean at the same offsets,
  * and all records of a topic have the same size.
  */
+import type { Append } from './records.ts'
 import { dayMs, minuteMs, recordBytesOf, type Load } from './traffic.ts'
 
 /** Kafka's defaults of log.retention.check.interval.ms, file.delete.delay.ms and segment.ms. */
@@ -22,6 +23,8 @@ export interface Log {
   /** The records of deleted segments whose files still exist, and when those are removed. */
   deleted: number
   deletedUntil: number
+  /** Oldest first. Undefined unless an application reads the topic. */
+  appends?: Append[] | undefined
 }
 
 export function newLog(): Log {
@@ -66,8 +69,9 @@ function expire(log: Log, highWatermark: number, now: number, retentionMs: numbe
   const kept = log.closed.findIndex(({ end, writtenAt }) => now - writtenAt <= retentionMs || end > highWatermark)
   const count = kept < 0 ? log.closed.length : kept
   const start = log.closed[count - 1]?.end
-  if (start === undefined) return
   log.closed = log.closed.slice(count)
+  // DeleteRecords may have moved the log start offset beyond these segments.
+  if (start === undefined || start <= log.start) return
   log.deleted = start - log.start
   log.deletedUntil = now + fileDeleteDelayMs
   log.start = start

@@ -16,7 +16,9 @@ import {
   type Cluster,
   type Partition,
 } from './cluster.ts'
+import { runCoordinators } from './groups.ts'
 import { changeIsr, neededInSync, reconcile } from './partition.ts'
+import { noteWriteTimes } from './records.ts'
 import { clean, noteAppend } from './segments.ts'
 import { defaultRecordsPerSecond, minuteMs, recordBytesOf, recordsPerSecond } from './traffic.ts'
 import { brokersWithFullVolume } from './volumes.ts'
@@ -39,6 +41,7 @@ export function step(cluster: Cluster, ms = stepMs): void {
     const restMs = Math.min(end - cluster.now, minuteMs - (cluster.now % minuteMs))
     if (cluster.isSettled && restMs > stepMs) passQuietly(cluster, restMs)
     else passSecond(cluster)
+    runCoordinators(cluster)
     for (const broker of brokersWithFullVolume(cluster).filter(isAlive)) {
       broker.wasKilled = true
       setProcess(cluster, broker, 'down')
@@ -239,7 +242,9 @@ function append({ now, isCanaryWriting }: Cluster, partition: Partition, ms: num
   const { topic, index, producers, logEnds, leader } = partition
   const hasTraffic = topic !== canaryTopic || isCanaryWriting
   const due = partition.unwritten + (hasTraffic ? (recordsPerSecond(producers, index, now - ms) * ms) / 1_000 : 0)
-  const end = (logEnds[leader] ?? 0) + Math.floor(due)
+  const first = logEnds[leader] ?? 0
+  const end = first + Math.floor(due)
+  if (partition.log.appends) noteWriteTimes(partition.log, { first, end, from: now - ms + stepMs, to: now })
   partition.unwritten = due - Math.floor(due)
   if (due >= 1 && producers.load !== undefined) noteAppend(partition.log, producers.load, end, now)
   return end

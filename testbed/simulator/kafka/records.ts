@@ -1,0 +1,35 @@
+/** When the records of a partition were written. The times are kept only for the topics that an application reads. */
+import type { Log } from './segments.ts'
+
+/** The records from offset `first` to before `end`. They were written evenly, from the time `from` to the time `to`. */
+export interface Append {
+  readonly first: number
+  readonly end: number
+  readonly from: number
+  readonly to: number
+}
+
+export function noteWriteTimes({ appends, start }: Log, append: Append): void {
+  if (appends === undefined || append.end === append.first) return
+  // A new leader overwrites the records that it had not fetched.
+  while ((appends.at(-1)?.first ?? -1) >= append.first) appends.pop()
+  while ((appends[0]?.end ?? Infinity) < start) appends.shift()
+  appends.push(append)
+}
+
+/** When the record at this offset was written, or Infinity if it has not been written yet. */
+export function writtenAt({ appends }: Log, offset: number): number {
+  const append = appends?.findLast(({ first }) => first <= offset)
+  if (append === undefined || offset >= append.end) return Infinity
+  const { first, end, from, to } = append
+  return Math.round(from + ((to - from) * (offset + 1 - first)) / (end - first))
+}
+
+/** The first retained offset whose record was written at `time` or later, or Infinity if there is none. */
+export function offsetAt(log: Log, time: number): number {
+  const append = log.appends?.[log.appends.findLastIndex(({ to }) => to < time) + 1]
+  if (append === undefined) return Infinity
+  const { first, end, from, to } = append
+  const older = time <= from ? 0 : Math.ceil(((end - first) * (time - from)) / (to - from)) - 1
+  return Math.max(log.start, first + older)
+}
