@@ -4,83 +4,22 @@ import { afterEach } from 'vitest'
 import type { Address } from '../../src/model/helpers/address.ts'
 import { addressText } from '../../src/model/helpers/address.ts'
 import { Framer } from '../../src/collect/net/framer.ts'
-import { JuteReader, JuteWriter } from './jute.ts'
+import {
+  ClientConnection,
+  ops,
+  parseConnect,
+  parseRequest,
+  type Request,
+} from '../../testbed/fake-zookeeper/connection.ts'
+import { FakeEnsemble } from '../../testbed/fake-zookeeper/ensemble.ts'
 import { useSteppedClock } from './stepped-clock.ts'
-
-export interface FakeNode {
-  data: Buffer
-  owner: bigint
-  czxid: bigint
-}
-
-interface Request {
-  readonly op: number
-  readonly path: string
-}
 
 /** Decides whether the server answers a request normally or ignores it. It may also write to the socket. */
 type Behaviour = (request: Request, socket: net.Socket) => 'answer' | 'ignore'
 
-const eventTypes = { created: 1, deleted: 2, changed: 3, children: 4 } as const
-
-/** The data and the sessions that the servers of one ensemble share. */
-export class FakeEnsemble {
-  readonly nodes = new Map<string, FakeNode>()
-  /** The passwords of the live sessions, by session id. */
-  readonly sessions = new Map<bigint, Buffer>()
-  readonly closed: bigint[] = []
-  readonly servers: FakeZookeeper[] = []
-  /** Paths whose ACL denies read access. */
-  readonly secret = new Set<string>()
-  timeoutMs = 6_000
-  zxid = 0x100000001n
-  #nextSession = 0x1000a0000000001n
-
-  newSession(): bigint {
-    const id = this.#nextSession++
-    this.sessions.set(id, Buffer.alloc(16, Number(id & 0x7fn)))
-    return id
-  }
-
-  set(path: string, data: string | Buffer = '', owner = 0n): void {
-    this.zxid++
-    const known = this.nodes.get(path)
-    const bytes = Buffer.from(data)
-    this.nodes.set(path, known ? { ...known, data: bytes } : { data: bytes, owner, czxid: this.zxid })
-    this.#fire(path, known ? 'changed' : 'created')
-    if (!known) this.#fire(parentOf(path), 'children')
-  }
-
-  delete(path: string): void {
-    this.zxid++
-    this.nodes.delete(path)
-    this.#fire(path, 'deleted')
-    this.#fire(parentOf(path), 'children')
-  }
-
-  children(path: string): readonly string[] {
-    const prefix = path === '/' ? '/' : `${path}/`
-    return [...this.nodes.keys()].flatMap((name) =>
-      name.startsWith(prefix) && name !== path && !name.slice(prefix.length).includes('/')
-        ? [name.slice(prefix.length)]
-        : [],
-    )
-  }
-
-  #fire(path: string, type: keyof typeof eventTypes): void {
-    for (const server of this.servers) server.fire(path, type)
-  }
-}
-
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/'
-}
-
 interface Client {
   readonly socket: net.Socket
-  readonly dataWatches: Set<string>
-  readonly childWatches: Set<string>
-  session: bigint
+  readonly connection: ClientConnection
 }
 
 export interface FakeZookeeperOptions {
@@ -115,7 +54,6 @@ export class FakeZookeeper {
   private constructor(options: FakeZookeeperOptions) {
     this.#options = options
     this.ensemble = options.ensemble ?? new FakeEnsemble()
-    this.ensemble.servers.push(this)
     this.#server = this.#create()
   }
 
@@ -145,19 +83,6 @@ export class FakeZookeeper {
     await this.#listen()
   }
 
-  fire(path: string, type: keyof typeof eventTypes): void {
-    for (const client of this.clients) {
-      const watches =
-        type === 'children'
-          ? [client.childWatches]
-          : [client.dataWatches, ...(type === 'deleted' ? [client.childWatches] : [])]
-      const hit = watches.filter((paths) => paths.delete(path))
-      if (hit.length === 0 || this.silent) continue
-      const header = new JuteWriter().int(-1).long(-1n).int(0)
-      client.socket.write(header.int(eventTypes[type]).int(3).string(path).frame())
-    }
-  }
-
   #create(): net.Server {
     const accept = (socket: net.Socket): void => this.#accept(socket)
     return this.#options.tls ? tls.createServer(this.#options.tls, accept) : net.createServer(accept)
@@ -170,10 +95,17 @@ export class FakeZookeeper {
   }
 
   #accept(socket: net.Socket): void {
-    const client: Client = { socket, dataWatches: new Set(), childWatches: new Set(), session: 0n }
+    const write = (bytes: Buffer): void => void (this.silent || socket.write(bytes))
+    const client: Client = {
+      socket,
+      connection: new ClientConnection(this.ensemble, { write, end: () => socket.end() }),
+    }
     this.clients.add(client)
     socket.on('error', () => undefined)
-    socket.on('close', () => this.clients.delete(client))
+    socket.on('close', () => {
+      this.clients.delete(client)
+      client.connection.dropWatches()
+    })
     if (this.notServing) {
       socket.destroy()
       return
@@ -189,90 +121,31 @@ export class FakeZookeeper {
 
   #take(client: Client, frame: Buffer): void {
     if (this.silent) return
-    if (client.session === 0n) this.#connect(client, new JuteReader(frame))
-    else this.#answer(client, new JuteReader(frame))
+    if (client.connection.session === 0n) this.#connect(client, frame)
+    else this.#answer(client, parseRequest(frame))
   }
 
-  #connect(client: Client, body: JuteReader): void {
-    body.int()
-    const zxid = body.long()
-    const timeoutMs = body.int()
-    const requestedSession = body.long()
-    const password = Buffer.from(body.buffer())
-    this.connects.push({ session: requestedSession, zxid, timeoutMs })
-    if (this.greeting !== undefined) {
-      client.socket.write(this.greeting)
-      return
-    }
-    const { sessions } = this.ensemble
-    if (zxid > this.ensemble.zxid) {
-      client.socket.destroy()
-      return
-    }
-    const session = requestedSession === 0n ? this.ensemble.newSession() : requestedSession
-    const isKnown = requestedSession === 0n || sessions.get(requestedSession)?.equals(password) === true
-    const response = new JuteWriter().int(0).int(isKnown ? this.ensemble.timeoutMs : 0)
-    response.long(isKnown ? session : 0n).buffer((isKnown ? sessions.get(session) : undefined) ?? Buffer.alloc(16))
-    if (!this.isOld) response.boolean(false)
-    client.socket.write(response.frame())
-    if (isKnown) client.session = session
-    else client.socket.end()
+  #connect({ socket, connection }: Client, frame: Buffer): void {
+    const request = parseConnect(frame)
+    const { session, zxid, timeoutMs } = request
+    this.connects.push({ session, zxid, timeoutMs })
+    if (this.greeting === undefined) connection.connect(request, { omitsReadOnly: this.isOld })
+    else socket.write(this.greeting)
   }
 
-  #answer(client: Client, body: JuteReader): void {
-    const xid = body.int()
-    const op = body.int()
-    const { ensemble } = this
-    const reply = (error = 0): JuteWriter => new JuteWriter().int(xid).long(ensemble.zxid).int(error)
+  #answer({ socket, connection }: Client, request: Request): void {
+    const { xid, op, path } = request
     if (this.wantsSasl) {
-      client.socket.end(reply(-124).frame())
+      socket.end(connection.replyHeader(xid, saslRequired).frame())
       return
     }
-    if (op === 11) {
-      this.requests.push('ping')
-      if (this.behaviour({ op, path: '' }, client.socket) === 'answer') client.socket.write(reply().frame())
-      return
-    }
-    if (op === -11) {
-      this.requests.push('closeSession')
-      ensemble.sessions.delete(client.session)
-      ensemble.closed.push(client.session)
-      client.socket.end(reply().frame())
-      return
-    }
-    const path = body.string()
-    const watch = body.boolean()
-    this.requests.push(`${names[op] ?? op} ${path}`)
-    if (this.behaviour({ op, path }, client.socket) === 'ignore') return
-    const node = path === '/' ? root : ensemble.nodes.get(path)
-    if (ensemble.secret.has(path) && op !== 3) {
-      client.socket.write(reply(-102).frame())
-      return
-    }
-    if (watch && (node !== undefined || op === 3)) (op === 8 ? client.childWatches : client.dataWatches).add(path)
-    if (node === undefined) {
-      client.socket.write(reply(-101).frame())
-      return
-    }
-    const answer = reply()
-    if (op === 8) {
-      const names = ensemble.children(path)
-      answer.int(names.length)
-      for (const name of names) answer.string(name)
-    }
-    if (op === 4) answer.buffer(node.data)
-    if (op !== 8) stat(answer, node)
-    client.socket.write(answer.frame())
+    const name = Object.entries(ops).find(([, code]) => code === op)?.[0] ?? op
+    this.requests.push(`${name} ${path}`.trim())
+    if (op === ops.closeSession || this.behaviour(request, socket) === 'answer') connection.answer(request)
   }
 }
 
-const root: FakeNode = { data: Buffer.alloc(0), owner: 0n, czxid: 0n }
-const names: Readonly<Record<number, string>> = { 3: 'exists', 4: 'getData', 8: 'getChildren' }
-
-export function stat(writer: JuteWriter, { data, owner, czxid }: FakeNode): JuteWriter {
-  writer.long(czxid).long(czxid).long(0n).long(0n).int(0).int(0).int(0).long(owner)
-  return writer.int(data.length).int(0).long(czxid)
-}
+const saslRequired = -124
 
 /**
  * Returns a function that starts an ensemble, which is stopped after each test. It also installs the test clock of

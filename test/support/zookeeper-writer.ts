@@ -2,7 +2,7 @@ import net from 'node:net'
 import tls from 'node:tls'
 import type { Address } from '../../src/model/helpers/address.ts'
 import { Framer } from '../../src/collect/net/framer.ts'
-import { JuteReader, JuteWriter } from './jute.ts'
+import { JuteReader, JuteWriter } from '../../testbed/fake-zookeeper/jute.ts'
 import { connectFrame, noSession, readConnectResponse } from '../../src/collect/zookeeper/protocol.ts'
 
 const ephemeral = 1

@@ -22,7 +22,7 @@ import {
   type Query,
 } from '../../../src/collect/zookeeper/protocol.ts'
 import { readRecording } from '../../fixtures/kafka/recording.ts'
-import { JuteWriter } from '../../support/jute.ts'
+import { JuteWriter } from '../../../testbed/fake-zookeeper/jute.ts'
 import {
   describeClusterBody,
   describeQuorumBody,
@@ -38,7 +38,7 @@ import {
   noTags,
   unknownTags,
 } from '../../../testbed/fake-kafka/protocol/replies.ts'
-import { stat } from '../../support/fake-zookeeper-session.ts'
+import { stat } from '../../../testbed/fake-zookeeper/connection.ts'
 import { parseRequest } from '../../../testbed/fake-kafka/protocol/requests.ts'
 import {
   describeProducersBody,
