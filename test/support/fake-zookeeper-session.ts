@@ -95,7 +95,9 @@ export class FakeZookeeper {
   }
 
   #accept(socket: net.Socket): void {
-    const write = (bytes: Buffer): void => void (this.silent || socket.write(bytes))
+    const write = (bytes: Buffer): void => {
+      if (!this.silent) socket.write(bytes)
+    }
     const client: Client = {
       socket,
       connection: new ClientConnection(this.ensemble, { write, end: () => socket.end() }),

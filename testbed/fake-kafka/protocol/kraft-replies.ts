@@ -20,6 +20,9 @@ export interface FakeQuorum {
   readonly topic?: string
   readonly leaderId?: number
   readonly leaderEpoch?: number
+  readonly highWatermark?: bigint
+  /** The replicas of a static quorum have no directory ids. */
+  readonly isStatic?: boolean
   readonly voters?: readonly FakeReplica[]
   readonly observers?: readonly FakeReplica[]
   /** Voter id -> its address. Only v2 has this field. */
@@ -27,7 +30,7 @@ export interface FakeQuorum {
 }
 
 export function describeQuorumBody(version: number, quorum: FakeQuorum, tags: Tags = noTags): Buffer {
-  const { error = 0, partitionError = 0, topic = '__cluster_metadata' } = quorum
+  const { error = 0, partitionError = 0, topic = '__cluster_metadata', isStatic = false } = quorum
   const writer = new Writer().int16(error)
   const message = (code: number): void => {
     if (version >= 2) writer.string(code === 0 ? null : 'refused', true)
@@ -36,7 +39,7 @@ export function describeQuorumBody(version: number, quorum: FakeQuorum, tags: Ta
     writer.count(list.length, true)
     for (const { id, end = 100n, fetched = 1_000n, caughtUp = 1_000n } of list) {
       writer.int32(id)
-      if (version >= 2) writer.int64(1n).int64(2n)
+      if (version >= 2) writer.int64(isStatic ? 0n : 1n).int64(isStatic ? 0n : 2n)
       writer.int64(end)
       if (version >= 1) writer.int64(fetched).int64(caughtUp)
       tags(writer, true)
@@ -51,7 +54,7 @@ export function describeQuorumBody(version: number, quorum: FakeQuorum, tags: Ta
     writer
       .int32(fails ? 0 : (quorum.leaderId ?? 1))
       .int32(fails ? 0 : (quorum.leaderEpoch ?? 7))
-      .int64(fails ? 0n : 99n)
+      .int64(fails ? 0n : (quorum.highWatermark ?? 99n))
     replicas(fails ? [] : (quorum.voters ?? [{ id: 1 }, { id: 2 }, { id: 3 }]))
     replicas(fails ? [] : (quorum.observers ?? []))
     tags(writer, true)
