@@ -29,6 +29,8 @@ export interface LaneState {
   /** When each repeat of the unanswered request was sent. Only repeats without a response are listed. */
   readonly repeatedAt: readonly number[]
   readonly latestRepeat: Repeat | undefined
+  /** When each unanswered test of the authorizer was sent. Such a test precedes a renewal, and may hold a handler. */
+  readonly testedAt: readonly number[]
   readonly abandonedFetches: number
   readonly answeredAt: number | undefined
   /**
@@ -67,6 +69,8 @@ export interface GateState {
   readonly zookeeperRecoveredAt: number
   /** The last recovery of each of this broker's lanes, and of the other brokers' lanes for Metadata. */
   readonly recoveries: readonly Recovery[]
+  /** When the latest unanswered test of the authorizer was sent to any other broker. */
+  readonly testedElsewhereAt: number
   /** When the gate last tested the network with a request for all topics. */
   readonly networkTestedAt: number
   /** When the lane `records` last abandoned a Fetch. */
@@ -90,6 +94,8 @@ export type GateDecision =
 type WithholdReason =
   | 'busy'
   | 'limit'
+  | 'kept_for_repeat'
+  | 'test_unanswered'
   | 'related_lane'
   | 'risky_fetch'
   | 'likely_to_block'
@@ -118,6 +124,8 @@ const maxArrivalMs = 60_000
  * not cost a blocked broker a further thread.
  */
 const sameFaultMs = 60_000
+/** How long before the second repeat the lanes that have waited for it may send again. */
+const headStartMs = 10_000
 /** The lanes whose requests take a partition's lock and can be repeated. */
 const partitionLockLanes: ReadonlySet<LaneName> = new Set(['offsets', 'disk', 'canary'])
 
@@ -130,14 +138,14 @@ const withhold = (reason: WithholdReason): GateDecision => ({ action: 'withhold'
  */
 export function decide(gate: GateState, lane: LaneState, now: number, isFirstRisk = false): GateDecision {
   const request = lane.isTaken ? lane.unanswered : undefined
-  if (request === undefined) return decideNew(gate, lane, isFirstRisk)
+  if (request === undefined) return decideNew(gate, lane, now, isFirstRisk)
   if (gate.isOneShot) return withhold('one_shot')
   if (gate.areProbesFailing) return withhold('probes_fail')
   if (now - Math.max(gate.interruptedAt, gate.lossEndedAt) < graceMs) return withhold('not_due')
   if (request.api === 'Fetch') return decideFetch(gate, lane, request.since, now)
   if (isArriving(lane, now)) return withhold('receiving')
   if (lane.name === 'metadata' && now >= Math.max(...[request, lane.latestRepeat ?? request].map(metadataExpiresAt)))
-    return { action: 'renew', reason: 'expired' }
+    return mayTestAuthorizer(gate, lane, now) ? { action: 'renew', reason: 'expired' } : withhold('test_unanswered')
   if (isRenewed(lane)) return withhold('not_due')
   if (waitsForQuorum(gate, lane)) return withhold('symptom')
   if (lane !== nextToRepeat(gate, now)) return withhold('other_lane_first')
@@ -160,8 +168,8 @@ export function isNetworkTestDue(gate: GateState, now: number): boolean {
   })
 }
 
-function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): GateDecision {
-  const { holdsHandler, blocksWith } = lanes[lane.name]
+function decideNew(gate: GateState, lane: LaneState, now: number, isFirstRisk: boolean): GateDecision {
+  const { holdsHandler, blocksWith, canWait } = lanes[lane.name]
   if (!holdsHandler) return { action: 'send', reason: 'free' }
   const taken = gate.lanes.filter(({ isTaken }) => isTaken)
   if (taken.some(({ name }) => blocksWith?.includes(name))) return withhold('related_lane')
@@ -172,6 +180,7 @@ function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): Gate
   const limit = gate.isOneShot ? maxUnanswered - 1 : maxUnanswered
   const held = countHeld(gate, isUnderWay, lane)
   const overdue = countHeld(gate, ({ isTaken }) => isTaken, lane)
+  if (canWait && overdue === limit - 1 && keepsHandlerForRepeat(gate, now)) return withhold('kept_for_repeat')
   // Lanes get a free handler in the order in which they began to wait, so that a busy lane starves no other.
   const isAhead = ({ queuedSince = Infinity }: LaneState): boolean => queuedSince < (lane.queuedSince ?? Infinity)
   if (countHeld(gate, (other) => isUnderWay(other) || isAhead(other), lane) < limit)
@@ -188,6 +197,28 @@ function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): Gate
     (lane.answeredAt ?? -Infinity) >= (unanswered?.since ?? 0) + sparedAfterMs
   if (!isForTopology && !(looksHealthy(gate) && taken.every(isSpared))) return withhold('limit')
   return held > overdue ? withhold('busy') : { action: 'send', reason: isForTopology ? 'topology' : 'spared' }
+}
+
+/**
+ * Whether the last free handler is kept for the second repeat. If the network lost another request before that repeat,
+ * nothing would be repeated for a day. Values that were never read do not wait.
+ */
+function keepsHandlerForRepeat(gate: GateState, now: number): boolean {
+  const hasValues = gate.lanes.some(({ name, answeredAt }) => lanes[name].canWait && answeredAt !== undefined)
+  const repeats = gate.lanes.flatMap(({ repeatedAt }) => repeatedAt)
+  return hasValues && now - Math.max(...repeats) < repeatPauseMs(1) - headStartMs
+}
+
+/**
+ * Whether the test before a renewal may be sent. An unanswered test may hold a handler, so the broker gets no other for
+ * a day. The brokers of a cluster therefore take their tests 5 minutes apart, so that some are left when the fault has
+ * ended. A recovery at any broker lifts both waits, within the limit of handlers.
+ */
+function mayTestAuthorizer(gate: GateState, { testedAt, unanswered }: LaneState, now: number): boolean {
+  const lastAt = Math.max(...testedAt)
+  const hasRoom = countHeld(gate) + testedAt.length <= maxUnanswered
+  if (now - lastAt < dayMs) return hasRoom && hasNetworkRecovered(gate, lastAt)
+  return now - gate.testedElsewhereAt >= repeatPauseMs(1) || hasNetworkRecovered(gate, unanswered?.since ?? now)
 }
 
 /** Decides whether to repeat an unanswered request now. The basic schedule is the table in schedule.ts. */

@@ -38,6 +38,8 @@ export interface GateSetup {
   readonly zookeeperRecoveredAt: () => number
   /** The last recovery of each broker's lane for Metadata. */
   readonly metadataRecoveries: () => readonly Recovery[]
+  /** See `GateState.testedElsewhereAt`. */
+  readonly testedElsewhereAt: () => number
   /** Requests all topics from this broker. Returns false if that is not possible now. See `isNetworkTestDue`. */
   readonly testNetwork: () => boolean
   /** See `GateState.isMetadataPending`. */
@@ -121,6 +123,9 @@ export class Gate {
       },
       get zookeeperRecoveredAt() {
         return setup.zookeeperRecoveredAt()
+      },
+      get testedElsewhereAt() {
+        return setup.testedElsewhereAt()
       },
       get recoveries() {
         return [...ownRecoveries(), ...setup.metadataRecoveries()]

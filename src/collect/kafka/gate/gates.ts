@@ -85,6 +85,8 @@ export class Gates {
         zookeeperRecoveredAt: () =>
           Math.max(...[...this.#gates.values()].map((each) => each.lane('zookeeper').recoveredAt)),
         metadataRecoveries: () => [...this.#gates.values()].flatMap((each) => each.lane('metadata').lastRecovery ?? []),
+        testedElsewhereAt: () =>
+          Math.max(...[...this.#gates].flatMap(([at, each]) => (at === text ? [] : each.lane('metadata').testedAt))),
         testNetwork: () => this.requestAllTopics?.(text) ?? false,
         isMetadataPending: () =>
           [...this.#gates.values()].some((each) => !this.#unprobed.has(each) && each.isMetadataPending),

@@ -187,6 +187,10 @@ export class Lane implements LaneState {
     return this.repeats.latest
   }
 
+  get testedAt(): readonly number[] {
+    return this.repeats.testTimes
+  }
+
   get queuedSince(): number | undefined {
     return this.#queued.length > 0 ? this.#queuedSince : undefined
   }

@@ -10,7 +10,7 @@ import type { Call } from '../api.ts'
 import { Connection } from '../connection.ts'
 import { metadataCall } from '../metadata.ts'
 import { outcomeOfClose, type Sender } from './lane-connection.ts'
-import { dayMs, metadataExpiresAt, type Attempt } from './schedule.ts'
+import { metadataExpiresAt, type Attempt } from './schedule.ts'
 
 export interface Repeat extends Attempt {
   /**
@@ -18,15 +18,6 @@ export interface Repeat extends Attempt {
    * request's place in the count of held request handlers, so it does not add to that count.
    */
   readonly isRenewal: boolean
-}
-
-/** The last test before a renewal. */
-interface RenewalTest {
-  readonly connection: Connection
-  /** The earliest time of the next test or renewal, in `mono` ms. */
-  nextAt: number
-  /** The connection closed at once, which is how a proxy refuses a request. One renewal then needs no test. */
-  isRefused?: boolean
 }
 
 const connectMs = 5_000
@@ -45,7 +36,12 @@ export class RequestRepeats {
   readonly #clock: Clock
   readonly #unanswered = new Map<Connection, Repeat>()
   #nextAttemptAt = -Infinity
-  #test: RenewalTest | undefined
+  /** When each unanswered test of the authorizer was sent. */
+  readonly #tests = new Map<Connection, number>()
+  /** The earliest time of the next test, after one that has ended. */
+  #nextTestAt = -Infinity
+  /** The last test's connection closed at once, which is how a proxy refuses a request. One renewal then needs no test. */
+  #isTestRefused = false
 
   constructor(address: Address, clock: Clock) {
     this.#address = address
@@ -55,6 +51,10 @@ export class RequestRepeats {
   /** When each unanswered repeat was sent, in `mono` ms. A renewal is left out. */
   get times(): readonly number[] {
     return [...this.#unanswered.values()].flatMap(({ since, isRenewal }) => (isRenewal ? [] : since))
+  }
+
+  get testTimes(): readonly number[] {
+    return [...this.#tests.values()]
   }
 
   get latest(): Repeat | undefined {
@@ -75,7 +75,7 @@ export class RequestRepeats {
     { probeMs, isRenewal }: { readonly probeMs: number; readonly isRenewal: boolean },
   ): Promise<ReturnType<typeof outcomeOfClose> | undefined> {
     if (this.#clock().mono < this.#nextAttemptAt) return undefined
-    if (isRenewal && this.#clock().mono < (this.#test?.nextAt ?? -Infinity)) return undefined
+    if (isRenewal && this.#clock().mono < this.#nextTestAt) return undefined
     this.#nextAttemptAt = Infinity
     const deadlineMs = responseDeadlineMs(connectMs, probeMs)
     const opened = await Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, deadlineMs)
@@ -83,8 +83,8 @@ export class RequestRepeats {
     if (!opened.ok) return undefined
     const connection = opened.value
     try {
-      if (isRenewal && (callIfDue(connection) === undefined || !(await this.#passesTest(connection, probeMs))))
-        return undefined
+      const isDue = (): boolean => callIfDue(connection) !== undefined
+      if (isRenewal && !(isDue() && (await this.#passesTest(connection, probeMs, isDue)))) return undefined
       const call = callIfDue(connection)
       if (call === undefined) return undefined
       const sentAt = this.#clock().mono
@@ -107,37 +107,39 @@ export class RequestRepeats {
   /**
    * The test before a renewal, without which each renewal would leave another handler in a slow authorizer. A request
    * for no topic cannot block, so it tests the network. A request for one topic then tests the authorizer. The topic's
-   * name is new, because an authorizer may have cached every known one. If that request gets no response, it may hold a
-   * handler, so the next test waits for a day.
+   * name is new, because an authorizer may have cached every known one. `mayTestAuthorizer` in decision.ts limits the
+   * tests that get no response.
    */
-  async #passesTest(connection: Connection, probeMs: number): Promise<boolean> {
-    if (this.#test?.isRefused === true) {
-      this.#test = undefined
+  async #passesTest(connection: Connection, probeMs: number, isDue: () => boolean): Promise<boolean> {
+    if (this.#isTestRefused) {
+      this.#isTestRefused = false
       return true
     }
     const none = metadataCall(connection.versions, 'none')
     const one = metadataCall(connection.versions, [`kafka-ha-exporter-test-${randomUUID()}`])
     if (none === undefined || one === undefined) return true
     const since = this.#clock().mono
-    this.#test?.connection.destroy()
-    const test: RenewalTest = (this.#test = { connection, nextAt: since + dayMs })
+    this.#nextTestAt = Infinity
     const pinged = await connection.send(none, responseDeadlineMs(connectMs, probeMs))
     const sentAt = this.#clock().mono
-    if (!pinged.ok) {
-      test.nextAt = metadataExpiresAt({ since, closedAt: pinged.failure.reason === 'hung' ? undefined : sentAt })
-      return false
-    }
+    const closedAt = pinged.ok || pinged.failure.reason === 'hung' ? undefined : sentAt
+    this.#nextTestAt = pinged.ok ? sentAt : metadataExpiresAt({ since, closedAt })
+    if (!pinged.ok || !isDue()) return false
+    this.#tests.set(connection, sentAt)
     const response = await connection.send(one, Infinity)
     const tookMs = this.#clock().mono - sentAt
     const outcome = response.ok ? 'answered' : outcomeOfClose(one.api, connection, tookMs, probeMs)
-    test.isRefused = outcome === 'refused'
-    if (outcome !== 'lost') test.nextAt = this.#clock().mono + (test.isRefused ? 0 : retestMs)
+    if (outcome === 'lost' || !this.#tests.delete(connection)) return false
+    this.#isTestRefused = outcome === 'refused'
+    this.#nextTestAt = this.#clock().mono + (this.#isTestRefused ? 0 : retestMs)
     return response.ok && tookMs < promptAuthorizerMs + probeMs
   }
 
   forget(): void {
-    this.#test?.connection.destroy()
-    this.#test = undefined
+    for (const connection of this.#tests.keys()) connection.destroy()
+    this.#tests.clear()
+    this.#nextTestAt = -Infinity
+    this.#isTestRefused = false
     for (const connection of this.#unanswered.keys()) this.#drop(connection)
   }
 

@@ -36,6 +36,8 @@ export interface LaneTraits {
    * they are not sent.
    */
   readonly blocksWith?: readonly LaneName[]
+  /** The lane's values rarely change, so its requests wait while a repeat needs the last free request handler. */
+  readonly canWait?: true
   /**
    * The lane sends no ping before a request. Its source asks another broker if one does not respond, so a ping would
    * only add delay.
@@ -56,10 +58,10 @@ export const lanes: Readonly<Record<LaneName, LaneTraits>> = {
   disk: { holdsHandler: true, blocksWith: ['offsets', 'canary'] },
   records: { holdsHandler: true },
   groups: { holdsHandler: true },
-  configs: { holdsHandler: true, blocksWith: ['identity'] },
+  configs: { holdsHandler: true, blocksWith: ['identity'], canWait: true },
   // The DescribeConfigs of broker-identity.ts.
   identity: { holdsHandler: true, blocksWith: ['configs'] },
-  zookeeper: { holdsHandler: true },
+  zookeeper: { holdsHandler: true, canWait: true },
   canary: { holdsHandler: true },
   quorum: { holdsHandler: false, skipsPing: true },
   reassignments: { holdsHandler: false },

@@ -16,6 +16,7 @@ const healthy: Omit<GateState, 'lanes'> = {
   restartedAt: -Infinity,
   zookeeperRecoveredAt: -Infinity,
   recoveries: [],
+  testedElsewhereAt: -Infinity,
   networkTestedAt: -Infinity,
   recordsAbandonedAt: -Infinity,
 }
@@ -33,6 +34,7 @@ function idle(name: LaneName, rest: Partial<LaneState> = {}): LaneState {
     isReceiving: false,
     repeatedAt: [],
     latestRepeat: undefined,
+    testedAt: [],
     abandonedFetches: 0,
     responseMs: 0,
     ...rest,
@@ -53,6 +55,8 @@ const threeTaken = [...twoTaken, taken('configs')]
 const spared = idle('offsets', { answeredAt: 3_000 })
 const closed = taken('metadata', { unanswered: { api: 'Metadata', since: 0, closedAt: 2_000 } })
 const renewed = taken('metadata', { latestRepeat: { since: 300_000, isRenewal: true } })
+const tested = { ...closed, repeatedAt: [10_000], testedAt: [77_000] }
+const configs = idle('configs', { answeredAt: 0 })
 const recovery = (lostAt: number, at: number) => ({ recoveries: [{ lostAt: lostAt * 1_000, at: at * 1_000 }] })
 
 /** The decision is about the first lane. */
@@ -71,6 +75,11 @@ const rows: readonly Row[] = [
   ['metadata beside three taken lanes', [metadata, ...threeTaken], sick, 5, 'send topology'],
   ['the same while another broker owes metadata', [metadata, ...threeTaken], { isMetadataPending: true }, 5, 'withhold limit'],
   ['check beside two taken lanes', [metadata, ...twoTaken], { isOneShot: true }, 5, 'withhold limit'],
+  ['configs while the second repeat needs the last handler', [configs, once], {}, 299, 'withhold kept_for_repeat'],
+  ['configs just before that repeat', [configs, once], {}, 300, 'send free'],
+  ['configs that were never read', [idle('configs'), once], {}, 20, 'send free'],
+  ['configs before the first repeat', [configs, lost], {}, 5, 'send free'],
+  ['groups while the second repeat needs the last handler', [idle('groups', { answeredAt: 0 }), once], {}, 20, 'send free'],
   ['a forwarded request', [idle('quorum'), ...threeTaken], sick, 5, 'send free'],
   ['the disk while offsets are blocked', [idle('disk'), lost], {}, 5, 'withhold related_lane'],
   ['a Fetch with a symptom', [idle('records')], sick, 5, 'withhold risky_fetch'],
@@ -119,6 +128,13 @@ const rows: readonly Row[] = [
   ['metadata 64 s after its connection closed', [closed, ...threeTaken], sick, 66, 'withhold symptom'],
   ['metadata 65 s after its connection closed', [closed, ...threeTaken], sick, 67, 'renew expired'],
   ['metadata on an open connection, after 5 minutes', [taken('metadata'), twice], sick, 300, 'renew expired'],
+  ['metadata after an unanswered test', [tested], {}, day, 'withhold test_unanswered'],
+  ['metadata a day after that test', [tested], {}, day + 77, 'renew expired'],
+  ['metadata after that test, once another broker has recovered', [tested], recovery(1, 400), 400, 'renew expired'],
+  ['the same if a second test would take a fifth handler', [tested, lost], recovery(1, 400), 400, 'withhold test_unanswered'],
+  ["metadata after another broker's unanswered test", [closed], { testedElsewhereAt: 67_000 }, 366, 'withhold test_unanswered'],
+  ['metadata 5 minutes after that test', [closed], { testedElsewhereAt: 67_000 }, 367, 'renew expired'],
+  ['metadata after that test, once a third broker has recovered', [closed], { testedElsewhereAt: 67_000, ...recovery(1, 80) }, 80, 'renew expired'],
   ['metadata while probes fail', [closed], { areProbesFailing: true }, day, 'withhold probes_fail'],
   ['renewed metadata', [renewed], {}, 599, 'withhold not_due'],
   ['renewed metadata, after 5 minutes', [renewed], {}, 600, 'renew expired'],
