@@ -1,6 +1,7 @@
 /**
  * The product's own `createCluster` on a clock that the caller steps. The simulator, the replay and `bench month` share
- * it, so they test the wiring that is shipped. The caller supplies the facts, and no socket is opened.
+ * it, so they test the wiring that is shipped. Without `createSources`, the caller supplies the facts, and no socket is
+ * opened.
  */
 import { pino } from 'pino'
 import type { Config } from '../../src/config/config.ts'
@@ -9,7 +10,7 @@ import type { Store } from '../../src/engine/store.ts'
 import type { Clock } from '../../src/model/time/instant.ts'
 import { createCluster, type ClusterDeps, type Sources, type WatchedCluster } from '../../src/server/cluster.ts'
 
-export interface SteppedSetup extends Pick<ClusterDeps, 'onJournal' | 'salt'> {
+export interface SteppedSetup extends Pick<ClusterDeps, 'onJournal' | 'salt' | 'createSources'> {
   readonly clock: Clock
   /** Supplies the fresh facts that a turn or a restart plan waits for. */
   readonly refresh?: () => Promise<void>
@@ -51,9 +52,9 @@ export class SteppedExporter {
       build,
       logger: pino({ hooks: { logMethod: (line, _, level) => this.#log(level, line) } }, { write: () => undefined }),
       onOtherCluster: () => undefined,
-      createSources: (_, created) => {
+      createSources: (initial, created, deps) => {
         store = created
-        return { ...idleSources, refresh }
+        return setup.createSources?.(initial, created, deps) ?? { ...idleSources, refresh }
       },
     })
     if (store === undefined) throw new Error('the cluster has created no sources')
@@ -64,10 +65,10 @@ export class SteppedExporter {
   /** Throws if the product has logged an internal error, which a real process would survive. */
   async tick(): Promise<void> {
     await this.cluster.tick()
-    this.#throwIfFailed()
+    this.throwIfFailed()
   }
 
-  /** Applies a new configuration. It takes effect at once, because no source has to restart. */
+  /** Applies a new configuration, without waiting for sources that restart. */
   reload(config: Config): void {
     void this.cluster.reconfigure(config)
     this.#interceptWebhook()
@@ -75,12 +76,12 @@ export class SteppedExporter {
 
   async restore(): Promise<void> {
     await this.cluster.restore()
-    this.#throwIfFailed()
+    this.throwIfFailed()
   }
 
   async saveState(): Promise<void> {
     await this.cluster.saveState(diskDeadlineMs)
-    this.#throwIfFailed()
+    this.throwIfFailed()
   }
 
   async stop(): Promise<void> {
@@ -132,7 +133,7 @@ export class SteppedExporter {
     this.#setup.log?.(label, String(message), fields as object)
   }
 
-  #throwIfFailed(): void {
+  throwIfFailed(): void {
     const failure = this.#error ?? this.cluster.view.outputs().stateFileProblem?.cause
     if (failure !== undefined) throw new Error(failure)
   }

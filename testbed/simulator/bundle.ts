@@ -1,42 +1,16 @@
-/**
- * Bundles the simulator with the exporter, because a loader's indirection for each import slows the stories down.
- *
- * SIMULATOR_SRC names the src/ of another checkout to test, through that checkout's exporter.ts. If that file does not
- * fit today's stories, SIMULATOR_ADAPTER names a copy that does.
- */
+/** Bundles a simulation with the exporter. A loader's indirection for each import would slow it down. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative, resolve, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { dirname, join, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'esbuild'
+import { onWire } from './wire/platform/plugin.ts'
 
 const here = dirname(fileURLToPath(import.meta.url))
 
-const adapters = /simulator[/\\](consumers[/\\])?exporter\.ts$/
-
-/** An esbuild plugin that loads the adapters of another checkout, because only those fit that checkout's layout. */
-const otherSource = (src: string | undefined, copy: string | undefined): Plugin => ({
-  name: 'other-source',
-  setup(bundler) {
-    bundler.onLoad({ filter: adapters }, ({ path }) => {
-      if (copy !== undefined && path === join(here, 'exporter.ts')) {
-        const text = readFileSync(copy, 'utf8')
-        return { contents: src === undefined ? text : importingFrom(src, text), loader: 'ts' }
-      }
-      if (src === undefined || !path.startsWith(here + sep)) return undefined
-      const theirs = resolve(src, '../testbed/simulator', relative(here, path))
-      return { contents: readFileSync(theirs, 'utf8'), resolveDir: dirname(theirs), loader: 'ts' }
-    })
-  },
-})
-
-function importingFrom(src: string, text: string): string {
-  return text.replaceAll(/'(?:\.\.\/)+src\//g, `'${resolve(src)}/`)
-}
-
 /** Writes the bundle of `entry` to `outfile`. A relative entry is in this folder. */
-export async function bundle(entry: string, outfile: string): Promise<void> {
+export async function bundle(entry: string, outfile: string, plugins: readonly Plugin[] = []): Promise<void> {
   await build({
     entryPoints: [resolve(here, entry)],
     outfile,
@@ -49,19 +23,35 @@ export async function bundle(entry: string, outfile: string): Promise<void> {
       js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url)",
     },
     external: ['kerberos', '@aws-sdk/*'],
-    plugins: [otherSource(process.env['SIMULATOR_SRC'], process.env['SIMULATOR_ADAPTER'])],
+    plugins: [...plugins],
   })
 }
 
 /** Runs a file of this folder with this process's arguments and without the TypeScript loader. Returns its exit code. */
-export async function runBundled(entry: string, nodeFlags: readonly string[] = []): Promise<number> {
+export async function runBundled(
+  entry: string,
+  nodeFlags: readonly string[] = [],
+  plugins: readonly Plugin[] = [],
+): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), 'simulator-'))
   try {
     const main = join(directory, 'main.mjs')
-    await bundle(entry, main)
+    await bundle(entry, main, plugins)
     // Nearly all objects die young, so a larger young generation saves most collections.
     const args = ['--max-semi-space-size=64', ...nodeFlags, main, ...process.argv.slice(2)]
     return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+}
+
+/** Imports a module that plays stories on the wire. */
+export async function importOnWire<Module>(entry: string, plugins: readonly Plugin[] = []): Promise<Module> {
+  const directory = mkdtempSync(join(tmpdir(), 'simulator-'))
+  try {
+    const file = join(directory, 'module.mjs')
+    await bundle(entry, file, [onWire, ...plugins])
+    return (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Module
   } finally {
     rmSync(directory, { recursive: true })
   }

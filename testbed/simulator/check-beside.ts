@@ -2,7 +2,7 @@
 import type { Verdict } from '../check-agreement.ts'
 import type { Exporter } from './exporter.ts'
 import { stepMs } from './kafka/cluster.ts'
-import { coarseStepMs, play, scheduleOf } from './play.ts'
+import { play, scheduleOf } from './play.ts'
 import type { Story, TimedAct } from './story.ts'
 
 /** Longer than Kafka takes to fail over or to shrink an ISR, and than the exporter then takes to name the cause. */
@@ -28,10 +28,9 @@ export async function checkBeside(story: Story): Promise<{ readonly status: Verd
   const lasting = withLastingFaults(story)
   const checkAt = Math.max(...scheduleOf(lasting).keys()) - maxCheckSeconds * stepMs
   const violations = await play(lasting, {
-    isCoarse: true,
     skipsInvariants: true,
     isOver: ({ cluster }, exporter) => {
-      if (cluster.now < checkAt - 2 * coarseStepMs) return false
+      if (cluster.now < checkAt - 2 * stepMs) return false
       seen.running ??= exporter
       if (exporter === seen.running) seen.status = exporter.status()
       else if (exporter.isCheckOver()) seen.check = exporter.check()

@@ -17,55 +17,43 @@ export interface Violation {
   readonly detail: string
 }
 
-/** Without a change, a coarse run reads the costly outputs this often. */
+/** Without a change, the costly outputs are read this often. */
 const thoroughEveryMs = 15_000
 
 export class Checker {
   readonly violations = new Map<string, Violation>()
   status: Status | undefined
   readonly #truth: Truth
-  readonly #isCoarse: boolean
   /** Since when each objection of an invariant with a grace period has lasted. */
   readonly #suspected = new Map<Invariant, ReadonlyMap<string, number>>()
   #digest = ''
   #earlier: Moment['earlier']
 
-  constructor(truth: Truth, isCoarse: boolean) {
+  constructor(truth: Truth) {
     this.#truth = truth
-    this.#isCoarse = isCoarse
   }
 
-  /** Whether an objection is in its grace period, so that no second may be skipped. */
-  get isWaiting(): boolean {
-    return this.#suspected.size > 0
-  }
-
-  /** `plans` has the restart plans of both exporters, if they were asked. */
-  check(exporter: Exporter, fresh: Exporter | undefined, plans: readonly RestartPlan[]): void {
+  check(exporter: Exporter, plan?: RestartPlan): void {
     const truth = this.#truth
     const { now } = truth.cluster
-    const outputs = new Outputs(exporter, plans[0])
+    const outputs = new Outputs(exporter, plan)
     this.status = outputs.status
-    const digest = `${outputs.digest} ${fresh !== undefined} ${now < truth.unnoticedUntil} ${isOutageOver(truth)}`
+    const digest = `${outputs.digest} ${now < truth.unnoticedUntil} ${isOutageOver(truth)}`
     const isDue = now - (this.#earlier?.at ?? 0) >= thoroughEveryMs
-    const isThorough = !this.#isCoarse || plans.length > 0 || isDue || digest !== this.#digest
+    const isThorough = plan !== undefined || isDue || digest !== this.#digest
     this.#digest = digest
-    const moment = {
-      truth,
-      outputs,
-      fresh: fresh && isThorough ? new Outputs(fresh, plans[1]) : undefined,
-      earlier: this.#earlier,
-    }
+    const moment = { truth, outputs, earlier: this.#earlier }
     for (const invariant of invariants)
       if (isThorough || invariant.isCheap === true || this.#suspected.has(invariant)) this.#apply(invariant, moment)
     if (isThorough) this.#earlier = { at: now, series: outputs.series }
   }
 
   /**
-   * Resets the checks after an exporter restart: the new process's counters begin at 0, and objections get a new grace
-   * period.
+   * Compares the reports across an exporter restart, and resets the checks: the new process's counters begin at 0, and
+   * objections get a new grace period.
    */
-  noteRestart(): void {
+  noteRestart(restart: Restart): void {
+    for (const objection of reportsSurviveRestart(restart)) this.record(11, objection)
     this.#earlier = undefined
     this.#digest = ''
     this.#suspected.clear()
@@ -74,10 +62,6 @@ export class Checker {
   /** A turn rests on facts that were just read, so it gets no grace period. */
   checkTurn(question: Question, answer: StopAnswer): void {
     for (const objection of stopIsSafe(this.#truth, question, answer, 'turn')) this.record(1, objection)
-  }
-
-  checkRestart(restart: Restart): void {
-    for (const objection of reportsSurviveRestart(restart)) this.record(11, objection)
   }
 
   #apply(invariant: Invariant, moment: Moment): void {

@@ -16,7 +16,7 @@ import {
   type Cluster,
   type Partition,
 } from './kafka/cluster.ts'
-import { answersExporter } from './sources/world.ts'
+import { answersExporter } from './wire/addresses.ts'
 import { canaryTopic } from './story.ts'
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }

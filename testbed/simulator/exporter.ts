@@ -1,19 +1,13 @@
-/**
- * The exporter as the simulator sees it: facts go in, and what users read comes out. Apart from consumers/,
- * only this file of the simulator imports from src/ outside src/model/, and has to follow a change of the layout.
- */
-import { copyFileSync, existsSync } from 'node:fs'
+/** The shipped exporter with its own sources and timers, and what users read of it. */
 import type { CheckResult } from '../../src/commands/check/check-json.ts'
 import { settleMs } from '../../src/commands/check/observe.ts'
 import { resultOf } from '../../src/commands/check/result.ts'
 import { familiesOf, type ClusterView as View } from '../../src/server/cluster.ts'
-import type { Config } from '../../src/config/config.ts'
-import { isFiring, nextAlerts, type Alert } from '../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { RunningSources } from '../../src/server/running-sources.ts'
+import type { Alert } from '../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { Entry } from '../../src/answers/journal/kinds.ts'
 import { render } from '../../src/outputs/metrics/render.ts'
-import type { Clock, Instant } from '../../src/model/time/instant.ts'
-import { sources, type FactName, type Facts } from '../../src/model/sources.ts'
-import type { Layout } from '../../src/model/facts/topology.ts'
+import { systemClock } from '../../src/model/time/instant.ts'
 import type { Store } from '../../src/engine/store.ts'
 import {
   areBrokersProbed,
@@ -24,13 +18,10 @@ import {
   type Baseline,
 } from '../../src/engine/questions/readiness.ts'
 import { riskReportOf } from '../../src/answers/risks/report.ts'
-import { progressSources } from '../../src/engine/questions/what-if/freshness.ts'
 import { readMessage } from '../nights/oracle/receiver.ts'
 import type { EventOf } from '../nights/oracle/record.ts'
 import { build, configOf, SteppedExporter } from '../exporter/stepped-exporter.ts'
-
-export { createParser } from '../../src/collect/logs/parse/line-parser.ts'
-export { refresh } from '../../src/collect/sources/refresh.ts'
+import type { Cluster } from './kafka/cluster.ts'
 
 /** `at` is in Unix ms. */
 export type JournalEntry = Entry & { readonly at: number }
@@ -53,40 +44,26 @@ const allFamilies = familiesOf(config, build)
 const families = allFamilies.filter(({ name }) => familyNames.has(name))
 if (families.length !== familyNames.size) throw new Error('a metric family that the simulator reads is gone')
 
-export interface ExporterSetup {
-  readonly clock: Clock
-  readonly bootstrapServers: readonly string[]
-  readonly canaryTopic: string | undefined
-  /** Polls the sources on which a turn depends. */
-  readonly refresh: (readTwice: readonly FactName[]) => Promise<void>
-  readonly stateFile: string
-  readonly keepsJournal?: boolean
-}
-
 export class Exporter {
   /** What the webhook has received. */
   readonly messages: EventOf<'message'>[] = []
-  protected readonly stepped: SteppedExporter
+  readonly #stepped: SteppedExporter
   readonly #store: Store
   readonly #view: View
-  readonly #setup: ExporterSetup
   readonly #journal: JournalEntry[] = []
-  #alerts: readonly Alert[] = []
   #baseline: Baseline | undefined
 
-  constructor(setup: ExporterSetup) {
-    const { clock, keepsJournal = false } = setup
-    this.#setup = setup
-    this.stepped = new SteppedExporter(this.#configWith(setup.canaryTopic), {
-      clock,
-      refresh: () => Promise.resolve().then(() => setup.refresh(progressSources(this.#store.state))),
-      webhook: (body) => this.messages.push({ ...readMessage(body), at: clock().wall }),
+  constructor(flags: readonly string[]) {
+    this.#stepped = new SteppedExporter(configOf(flags), {
+      clock: systemClock,
+      createSources: (...args) => new RunningSources(...args),
+      webhook: (body) => this.messages.push({ ...readMessage(body), at: Date.now() }),
       onJournal: (entries) => {
-        if (keepsJournal) for (const entry of entries) this.#journal.push({ ...entry, at: this.#store.state.at.wall })
+        for (const entry of entries) this.#journal.push({ ...entry, at: this.#store.state.at.wall })
       },
     })
-    this.#store = this.stepped.store
-    this.#view = this.stepped.cluster.view
+    this.#store = this.#stepped.store
+    this.#view = this.#stepped.cluster.view
   }
 
   /** The entries since the last call. */
@@ -94,24 +71,16 @@ export class Exporter {
     return this.#journal.splice(0)
   }
 
-  /** Shuts down, and copies the state file to `path`. A process that has never judged leaves none. */
-  async saveState(path: string): Promise<void> {
-    await this.stepped.stop()
-    if (existsSync(this.#setup.stateFile)) copyFileSync(this.#setup.stateFile, path)
+  restore(): Promise<void> {
+    return this.#stepped.restore()
   }
 
-  async loadState(path: string): Promise<void> {
-    if (existsSync(path)) copyFileSync(path, this.#setup.stateFile)
-    await this.stepped.restore()
+  start(): void {
+    this.#stepped.cluster.start()
   }
 
-  #configWith(canaryTopic: string | undefined): Config {
-    const { bootstrapServers, stateFile } = this.#setup
-    return configOf([
-      ...bootstrapServers.map((address) => `--kafka.server=${address}`),
-      ...(canaryTopic === undefined ? [] : [`--canary.topic=${canaryTopic}`]),
-      `--state.file=${stateFile}`,
-    ])
+  stop(): Promise<void> {
+    return this.#stepped.cluster.stop()
   }
 
   get state(): Store['state'] {
@@ -122,38 +91,25 @@ export class Exporter {
     return this.#store.mode
   }
 
-  paceOf(name: FactName): 'calm' | 'alert' {
-    return sources[name].pace.isBulk === true ? this.#store.bulkMode(name) : this.#store.mode
+  /** Topic -> the min ISR that the exporter has read, if it has changed since. */
+  staleMinIsr({ partitions }: Cluster): ReadonlyMap<string, number> {
+    const topics = this.#store.state.view.configs?.value.topics
+    const stale = new Map<string, number>()
+    for (const { topic, minIsr } of partitions) {
+      const read = topics?.get(topic)?.minInsyncReplicas ?? minIsr
+      if (read !== minIsr) stale.set(topic, read)
+    }
+    return stale
   }
 
-  addSource(name: FactName): void {
-    this.#store.addSource(name, sources[name].pace.maxAgeMs)
+  reload(flags: readonly string[]): void {
+    this.#stepped.reload(configOf(flags))
   }
 
-  removeSource(name: FactName): void {
-    this.#store.removeSource(name)
-  }
-
-  accept<Name extends FactName>(name: Name, fact: Facts[Name] | undefined, startedAt: Instant): void {
-    const tookMs = this.#setup.clock().mono - startedAt.mono
-    this.#store.accept(name, { startedAt, tookMs, fact, failure: undefined })
-  }
-
-  /** The partition layout by which the real sources number their rows. After a restart it comes from the state file. */
-  get layout(): Layout | undefined {
-    return this.#store.state.history.topology?.partitions.layout
-  }
-
-  tick(): Promise<void> {
-    return this.stepped.tick()
-  }
-
-  reload(canaryTopic: string | undefined): void {
-    this.stepped.reload(this.#configWith(canaryTopic))
-  }
-
+  /** Throws if the exporter has logged an internal error, which a real process would survive. */
   atOneInstant(read: () => void): void {
-    this.stepped.atOneInstant(read)
+    this.#stepped.throwIfFailed()
+    this.#stepped.atOneInstant(read)
   }
 
   status(): Status {
@@ -165,11 +121,11 @@ export class Exporter {
   }
 
   async takeTurn(query: string): Promise<StopAnswer> {
-    return understood(query, await this.stepped.takeTurn(query, 'operator'))
+    return understood(query, await this.#stepped.takeTurn(query, 'operator'))
   }
 
   async releaseTurn(query: string): Promise<void> {
-    await this.stepped.releaseTurn(query, 'operator')
+    await this.#stepped.releaseTurn(query, 'operator')
   }
 
   async restartPlan(): Promise<RestartPlan> {
@@ -234,9 +190,7 @@ export class Exporter {
   }
 
   firingAlerts(): readonly Pick<Alert, 'name' | 'labels' | 'holds'>[] {
-    const { state } = this.#store
-    this.#alerts = nextAlerts(this.#alerts, state, state.at)
-    return this.#alerts.filter(isFiring)
+    return this.#stepped.cluster.directAlerts()?.openAlerts ?? []
   }
 }
 

@@ -1,7 +1,7 @@
 /** When each piece of good news was true in the story. */
 import { bounds } from './bounds.ts'
 import { canFailOver, isAlive, stepMs, type Broker, type Cluster, type Voter } from './kafka/cluster.ts'
-import { answersExporter } from './sources/world.ts'
+import { answersExporter } from './wire/addresses.ts'
 import { canaryTopic } from './story.ts'
 
 /** Voters count from 1. */

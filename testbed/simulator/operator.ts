@@ -1,5 +1,5 @@
 /** Carries out the acts of a story, among them those that take time or depend on what the exporter says. */
-import type { Exporter, Status, StopAnswer } from './exporter.ts'
+import type { Status, StopAnswer } from './exporter.ts'
 import { realCosts } from './invariants/safe-yes.ts'
 import { brokerOf, stepMs, type Cluster } from './kafka/cluster.ts'
 import {
@@ -16,6 +16,7 @@ import { emptyDisk, isOperation, operate } from './kafka/operations.ts'
 import { acceptingFragile, questionAbout, questionsFor, type Question } from './questions.ts'
 import type { Act, BrokerAction, Servers } from './story.ts'
 import type { Truth } from './truth.ts'
+import type { World } from './world.ts'
 
 type CheckTurn = (question: Question, answer: StopAnswer) => void
 
@@ -23,25 +24,24 @@ type CheckTurn = (question: Question, answer: StopAnswer) => void
 const retryMs = 2_000
 
 export class Operator {
-  /** Only one of two exporters has granted a turn, because their settings differed at that time. */
-  haveTurnsDiverged = false
   readonly #truth: Truth
   readonly #cluster: Cluster
-  readonly #exporters: readonly Exporter[]
+  readonly #world: World
   /** The brokers of a rolling restart that have not had their turn. */
   #waiting: { readonly id: number; readonly downMs: number; readonly replacesDisk: boolean }[] = []
   #askedAt = -Infinity
   /** The requests of other holders that are due in this second. */
   readonly #requests: Extract<Act, { do: 'take-turn' | 'try-turns' }>[] = []
+  #requesting: Promise<void> | undefined
   #holders = 0
   /** Broker id -> how long after its exit it is started again. */
   readonly #restarts = new Map<number, number>()
   readonly #newDisks = new Set<number>()
 
-  constructor(truth: Truth, exporters: readonly Exporter[]) {
-    this.#truth = truth
-    this.#cluster = truth.cluster
-    this.#exporters = exporters
+  constructor(world: World) {
+    this.#truth = world.truth
+    this.#cluster = world.cluster
+    this.#world = world
   }
 
   /** `status` is the last one that the operator has seen. */
@@ -100,10 +100,6 @@ export class Operator {
     this.#restarts.set(id, downMs)
   }
 
-  get isBusy(): boolean {
-    return this.#waiting.length > 0 || this.#restarts.size > 0 || this.#requests.length > 0
-  }
-
   startStoppedBrokers(): void {
     for (const [id, downMs] of this.#restarts) {
       const { process, since } = brokerOf(this.#cluster, id)
@@ -114,8 +110,14 @@ export class Operator {
     }
   }
 
-  /** Makes the requests for turns that are due. `check` gets each yes before any server stops. */
-  async requestTurns(check: CheckTurn): Promise<void> {
+  /** Begins the requests for turns that are due, one after the other. `check` gets each yes before any server stops. */
+  requestTurns(check: CheckTurn, onError: (error: unknown) => void): void {
+    this.#requesting ??= this.#requestTurns(check)
+      .catch(onError)
+      .finally(() => (this.#requesting = undefined))
+  }
+
+  async #requestTurns(check: CheckTurn): Promise<void> {
     for (const act of this.#requests.splice(0)) {
       const holder = `holder-${++this.#holders}`
       if (act.do === 'try-turns') await this.#tryHarmfulTurns(holder, check)
@@ -127,7 +129,7 @@ export class Operator {
   async #tryHarmfulTurns(holder: string, check: CheckTurn): Promise<void> {
     for (const question of questionsFor(this.#cluster)) {
       if (realCosts(this.#truth, question).length === 0 || !(await this.#isGranted(question, holder, check))) continue
-      for (const exporter of this.#exporters) await exporter.releaseTurn(`${question.query}&holder=${holder}`)
+      await this.#world.exporter?.releaseTurn(`${question.query}&holder=${holder}`)
     }
   }
 
@@ -140,8 +142,7 @@ export class Operator {
 
   async #isGranted(question: Question, holder: string, check: CheckTurn): Promise<boolean> {
     const query = `${question.query}&holder=${holder}`
-    const [answer, other = answer] = await Promise.all(this.#exporters.map((exporter) => exporter.takeTurn(query)))
-    this.haveTurnsDiverged ||= (answer?.answer === 'yes') !== (other?.answer === 'yes')
+    const answer = await this.#world.exporter?.takeTurn(query)
     if (answer?.answer === 'yes') check(question, answer)
     return answer?.answer === 'yes'
   }
@@ -150,7 +151,8 @@ export class Operator {
     const [next] = this.#waiting
     if (next === undefined || this.#cluster.now - this.#askedAt < retryMs) return
     this.#askedAt = this.#cluster.now
-    if (!(await this.#takeTurn({ brokers: [next.id] }, 'operator', check))) return
+    const isGranted = await this.#takeTurn({ brokers: [next.id] }, 'operator', check)
+    if (!isGranted || this.#waiting[0] !== next) return
     this.#waiting.shift()
     if (next.replacesDisk) this.#newDisks.add(next.id)
     this.#restart(next.id, next.downMs)

@@ -1,6 +1,6 @@
 /** The questions that the simulator puts to may-stop, each with the servers that it really names. */
 import type { Cluster } from './kafka/cluster.ts'
-import { voterAddress } from './sources/world.ts'
+import { voterAddress } from './wire/addresses.ts'
 import type { Stop } from './stop-cost.ts'
 import type { Servers } from './story.ts'
 

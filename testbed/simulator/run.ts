@@ -1,4 +1,5 @@
-/** `npm run trial -- simulate`. */
+/** The entry of `npm run trial -- simulate`. */
 import { runBundled } from './bundle.ts'
+import { onWire } from './wire/platform/plugin.ts'
 
-process.exitCode = await runBundled('main.ts')
+process.exitCode = await runBundled('main.ts', [], [onWire])

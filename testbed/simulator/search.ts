@@ -1,67 +1,52 @@
 /** Plays the stories of a range of seeds, and groups their violations by signature. */
 import type { Violation } from './checker.ts'
-import { drawStory } from './draw.ts'
-import { play } from './play.ts'
+import { kindOf, kinds, type KindName } from './draws.ts'
+import { play, type PlayOptions } from './play.ts'
 import { endingAt, shrink } from './shrink.ts'
-import { storyText, type Story } from './story.ts'
-import type { YesShare } from './yes-share.ts'
+import type { Story } from './story.ts'
 
 export interface Finding {
   readonly signature: string
-  /** The first seed with this violation. */
+  /** The first story with this violation. */
   readonly seed: number
-  readonly story: Story
-  /** The time and the detail of its violation. */
-  readonly text: string
+  readonly kind: KindName
+  readonly violation: Violation
   /** The number of stories with it. */
   stories: number
 }
 
-/**
- * Plays random stories and collects their violations. A coarse run skips polls, which can itself mislead the exporter,
- * so only an exact run's violations count.
- */
-export async function search(
-  firstSeed: number,
-  stories: number,
-  isExact = false,
-  draw = drawStory,
-  share?: YesShare,
-  onFailure?: (seed: number, story: Story, violations: readonly Violation[]) => void,
-): Promise<readonly Finding[]> {
+export interface Search {
+  readonly seed: number
+  readonly stories: number
+  /** Without it, each seed draws its kind. */
+  readonly kind?: KindName | undefined
+  readonly optionsFor?: (seed: number) => PlayOptions
+  readonly onFailure?: (seed: number, kind: KindName, violations: readonly Violation[]) => void
+}
+
+export async function search({ seed: first, stories, ...options }: Search): Promise<readonly Finding[]> {
   const findings = new Map<string, Finding>()
-  for (let seed = firstSeed; seed < firstSeed + stories; seed++) {
-    const story = draw(seed)
-    let violations = await play(story, {
-      isCoarse: !isExact,
-      sample: (truth, exporter) => share?.sample(truth, exporter, seed),
-    })
-    if (!isExact && violations.length > 0) violations = await play(story)
-    if (violations.length > 0) onFailure?.(seed, story, violations)
-    for (const { signature, second, detail } of violations) {
-      const finding = findings.get(signature) ?? {
-        signature,
-        seed,
-        story,
-        text: `At ${second} s: ${detail}`,
-        stories: 0,
-      }
-      finding.stories++
-      findings.set(signature, finding)
+  for (let seed = first; seed < first + stories; seed++) {
+    const kind = options.kind ?? kindOf(seed)
+    const violations = await play(kinds[kind].draw(seed), options.optionsFor?.(seed))
+    if (violations.length > 0) options.onFailure?.(seed, kind, violations)
+    for (const violation of violations) {
+      const { signature } = violation
+      findings.getOrInsert(signature, { signature, seed, kind, violation, stories: 0 }).stories++
     }
   }
   return [...findings.values()].sort((a, b) => a.signature.localeCompare(b.signature))
 }
 
-/** The finding with its shrunk story, which can be pasted into fixed-stories.ts. */
-export async function describeFinding({ signature, seed, story: drawn, stories }: Finding): Promise<string> {
+/** The finding with its shrunk story, as the command that replays it. */
+export async function describeFinding({ signature, seed, kind, stories, violation }: Finding): Promise<string> {
   const violationIn = async (story: Story): Promise<Violation | undefined> =>
-    (await play(story, { until: signature })).find((violation) => violation.signature === signature)
+    (await play(story, { until: signature })).find((each) => each.signature === signature)
   const story = await shrink(
-    endingAt(drawn, (await violationIn(drawn))?.second ?? Infinity),
+    endingAt(kinds[kind].draw(seed), violation.second),
     async (candidate) => (await violationIn(candidate)) !== undefined,
   )
-  const violation = await violationIn(story)
-  const heading = `${signature} (stories: ${stories}, first seed: ${seed})`
-  return `${heading}\nAt ${violation?.second} s: ${violation?.detail}\n${storyText(story)}\n`
+  const { second, detail } = (await violationIn(story)) ?? violation
+  const heading = `${signature} (stories: ${stories}, first: --kind ${kind} --trace ${seed})`
+  return `${heading}\nAt ${second} s: ${detail}\nnpm run trial -- simulate --trace '${JSON.stringify(story)}'\n`
 }

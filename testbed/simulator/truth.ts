@@ -15,7 +15,7 @@ import {
 } from './kafka/cluster.ts'
 import type { Write } from './kafka/partition.ts'
 import { startMs } from './kafka/step.ts'
-import { answersExporter } from './sources/world.ts'
+import { answersExporter } from './wire/addresses.ts'
 import { canaryTopic, type Act, type Setup } from './story.ts'
 
 export interface Outage {

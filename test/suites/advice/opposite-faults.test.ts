@@ -2,11 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
 import { fixedStories } from '../../../testbed/simulator/fixed-stories.ts'
-import { bundle } from '../../../testbed/simulator/bundle.ts'
+import { importOnWire } from '../../../testbed/simulator/bundle.ts'
 import { allDown, running } from '../../support/outages.ts'
 import type { StartExporter } from '../recordings/exporter.ts'
 import { bundleProduct, loadProduct, thisCheckout } from '../recordings/bundle.ts'
@@ -17,9 +16,7 @@ import type * as Stories from './stories.ts'
 async function bundled(): Promise<typeof Stories & { readonly startExporter: StartExporter }> {
   const directory = mkdtempSync(join(tmpdir(), 'opposite-faults-'))
   try {
-    const file = join(directory, 'stories.mjs')
-    await bundle(join(import.meta.dirname, 'stories.ts'), file)
-    const stories = (await import(/* @vite-ignore */ pathToFileURL(file).href)) as typeof Stories
+    const stories = await importOnWire<typeof Stories>(join(import.meta.dirname, 'stories.ts'))
     return { ...stories, startExporter: loadProduct(await bundleProduct(thisCheckout, directory)) }
   } finally {
     rmSync(directory, { recursive: true })
@@ -42,7 +39,7 @@ describe('short texts keep their cautions, and waits end', () => {
 
   it.each(Object.entries(fixedStories).filter((_, index) => index % 10 === 0))('in the story %s', async (_, story) => {
     const faults = new OppositeFaults()
-    await play(story, { isCoarse: true, skipsInvariants: true, sample: (_truth, { state }) => faults.observe(state) })
+    await play(story, { skipsInvariants: true, sample: (_truth, { state }) => faults.observe(state) })
     expect([...faults.found]).toEqual([])
   })
 

@@ -3,7 +3,6 @@ import { fixedStories } from '../../../testbed/simulator/fixed-stories.ts'
 import { play } from '../../../testbed/simulator/play.ts'
 import { search } from '../../../testbed/simulator/search.ts'
 import { stopStories } from '../../../testbed/simulator/stop-stories.ts'
-import { batches } from '../../../testbed/simulator/suite.ts'
 
 async function* inStories(names: readonly string[]): AsyncIterable<string> {
   for (const [name, story] of Object.entries(fixedStories).filter(([each]) => names.includes(each)))
@@ -13,9 +12,8 @@ async function* inStories(names: readonly string[]): AsyncIterable<string> {
 /** The stories about may-stop come first, so that most runs end early. */
 async function* violations(): AsyncIterable<string> {
   yield* inStories(Object.keys(stopStories))
-  for (const { kind, draw, seed: first, stories } of batches)
-    for (let seed = first; seed < first + stories; seed++)
-      for (const { signature } of await search(seed, 1, false, draw)) yield `${signature} (${kind}, seed ${seed})`
+  for (let seed = 1; seed <= 200; seed++)
+    for (const { signature } of await search({ seed, stories: 1 })) yield `${signature} (seed ${seed})`
   yield* inStories(Object.keys(fixedStories).filter((name) => !(name in stopStories)))
 }
 

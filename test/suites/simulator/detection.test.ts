@@ -1,13 +1,13 @@
-/**
- * How soon /metrics shows a fault, on the simulator's stepped clock. This covers the product's paces, its table of
- * triggers and its verdicts. The simulator only models the sockets and the scheduler: test/server/triggers.test.ts has
- * the real path from a closed socket to a poll.
- */
+/** How soon /metrics shows a fault, in the simulated world. */
 import { expect, it } from 'vitest'
 import { bounds } from '../../../testbed/simulator/bounds.ts'
-import { detectionTimes, type Detection, type Sign } from '../../../testbed/simulator/detection.ts'
+import { importOnWire } from '../../../testbed/simulator/bundle.ts'
+import type * as Suite from '../../../testbed/simulator/suite.ts'
+import type { Detection, Sign } from '../../../testbed/simulator/detection.ts'
 import { brokerOf, type Broker, type Cluster } from '../../../testbed/simulator/kafka/cluster.ts'
 import type { Act, BrokerAction, Setup } from '../../../testbed/simulator/story.ts'
+
+const { detectionTimes } = await importOnWire<typeof Suite>('suite.ts')
 
 interface Row extends Detection {
   readonly name: string

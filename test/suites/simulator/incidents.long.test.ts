@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { Incident } from '../../../src/model/records/incident.ts'
-import { play } from '../../../testbed/simulator/play.ts'
+import { importOnWire } from '../../../testbed/simulator/bundle.ts'
+import type * as Suite from '../../../testbed/simulator/suite.ts'
 import type { Setup, TimedAct } from '../../../testbed/simulator/story.ts'
 import { checkExtents } from '../../../testbed/story/cost.ts'
+
+const { play } = await importOnWire<typeof Suite>('suite.ts')
 
 /** The newest incident of a story that must keep every invariant. */
 async function incidentOf(setup: Setup, acts: readonly TimedAct[]): Promise<Incident | undefined> {

@@ -5,8 +5,11 @@
 import { expect, it } from 'vitest'
 import { Prng } from '../../../testbed/helpers/prng.ts'
 import { drawEpisodes, titleOf, type Episode } from '../../../testbed/trials/own-connections/episodes.ts'
-import { canSimulate, simulate } from '../../../testbed/trials/own-connections/simulated.ts'
+import { importOnWire } from '../../../testbed/simulator/bundle.ts'
+import type * as Suite from '../../../testbed/simulator/suite.ts'
 import type { Setup } from '../../../testbed/simulator/story.ts'
+
+const { canSimulate, simulate } = await importOnWire<typeof Suite>('suite.ts')
 
 interface Row {
   readonly title: string

@@ -5,10 +5,13 @@ import { checkFaults } from '../../../testbed/simulator/invariants/causes.ts'
 import { checkEnding } from '../../../testbed/simulator/invariants/ending.ts'
 import type { Objection } from '../../../testbed/simulator/invariants/invariant.ts'
 import { reportsSurviveRestart } from '../../../testbed/simulator/invariants/restart.ts'
-import { play } from '../../../testbed/simulator/play.ts'
+import { importOnWire } from '../../../testbed/simulator/bundle.ts'
+import type * as Suite from '../../../testbed/simulator/suite.ts'
 import type { Story } from '../../../testbed/simulator/story.ts'
 import { Tally } from '../../../testbed/simulator/tally.ts'
 import type { Truth } from '../../../testbed/simulator/truth.ts'
+
+const { play } = await importOnWire<typeof Suite>('suite.ts')
 
 const story: Story = {
   setup: { mode: 'kraft', brokers: 4, topics: [{ name: 'a', replicas: '124 234', minIsr: 1 }], shortTimeouts: true },

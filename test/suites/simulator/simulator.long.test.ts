@@ -1,10 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { agreementOf, firstWordsOf } from '../../../testbed/check-agreement.ts'
-import { bundle } from '../../../testbed/simulator/bundle.ts'
+import { importOnWire } from '../../../testbed/simulator/bundle.ts'
 import { drawStory } from '../../../testbed/simulator/draw.ts'
 import { fixedStories } from '../../../testbed/simulator/fixed-stories.ts'
 import { shrink } from '../../../testbed/simulator/shrink.ts'
@@ -12,19 +8,7 @@ import { storyText, type Story } from '../../../testbed/simulator/story.ts'
 import type * as Suite from '../../../testbed/simulator/suite.ts'
 import { OppositeFaults } from '../advice/opposite-faults.ts'
 
-/** The test runner's indirection for each import would slow the stories down. */
-async function bundledSuite(): Promise<typeof Suite> {
-  const directory = mkdtempSync(join(tmpdir(), 'simulator-'))
-  try {
-    const file = join(directory, 'suite.mjs')
-    await bundle('suite.ts', file)
-    return (await import(pathToFileURL(file).href)) as typeof Suite
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
-}
-
-const { batches, checkBeside, describeFinding, play, search } = await bundledSuite()
+const { checkBeside, describeFinding, play, search } = await importOnWire<typeof Suite>('suite.ts')
 
 describe('the exporter on a simulated cluster', () => {
   it.each(Object.entries(fixedStories))('keeps every invariant in the story %s', async (_, story) => {
@@ -33,13 +17,10 @@ describe('the exporter on a simulated cluster', () => {
     expect([...faults.found]).toEqual([])
   })
 
-  it.each(batches)(
-    'keeps every invariant in $stories stories of $kind from seed $seed',
-    async ({ seed, stories, draw }) => {
-      const [first] = await search(seed, stories, false, draw)
-      expect(first && (await describeFinding(first))).toBeUndefined()
-    },
-  )
+  it.each([1, 11, 21, 31, 41, 51])('keeps every invariant in 10 random stories from seed %i', async (seed) => {
+    const [first] = await search({ seed, stories: 10 })
+    expect(first && (await describeFinding(first))).toBeUndefined()
+  })
 })
 
 describe('check beside a running exporter, while a fault lasts', () => {

@@ -6,14 +6,19 @@ import type { Request } from './requests.ts'
 /** The position of maxTimestamp in a record batch. */
 const timestampAt = 35
 
-/** OffsetForLeaderEpoch v4: every requested epoch ends at `end`. */
-export function epochEndsBody({ body }: Request, end: number): Buffer {
+/** OffsetForLeaderEpoch v4. `endOf` returns the offset at which an epoch ends. */
+export function epochEndsBody(
+  { body }: Request,
+  endOf: (topic: string, partition: number, epoch: number) => { end: number; error?: number },
+): Buffer {
   const reader = new Reader(body)
   reader.skip(4) // replica_id
   const writer = new Writer().int32(0)
-  forEachPartition(reader, writer, true, (_, partition) => {
+  forEachPartition(reader, writer, true, (topic, partition) => {
     reader.skip(4) // current_leader_epoch
-    writer.int16(0).int32(partition).int32(reader.int32()).int64(BigInt(end))
+    const epoch = reader.int32()
+    const { end, error = 0 } = endOf(topic, partition, epoch)
+    writer.int16(error).int32(partition).int32(epoch).int64(BigInt(end))
   })
   return writer.tags(true).finish()
 }

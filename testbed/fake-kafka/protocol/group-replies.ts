@@ -262,7 +262,8 @@ export interface FakeLogDir {
   readonly isCordoned?: boolean
   readonly path: string
   readonly error?: number
-  readonly topics?: Readonly<Record<string, readonly bigint[]>>
+  /** Topic -> the sizes of its replicas, by partition. */
+  readonly topics?: Readonly<Record<string, readonly bigint[] | ReadonlyMap<number, bigint>>>
   readonly total?: bigint
   readonly usable?: bigint
 }
@@ -280,7 +281,7 @@ export function describeLogDirsBody(
   for (const { path, error = 0, topics = {}, total = -1n, usable = -1n, isCordoned = false } of directories) {
     writer.int16(error).string(path, flexible).count(Object.keys(topics).length, flexible)
     for (const [topic, sizes] of Object.entries(topics)) {
-      writer.string(topic, flexible).count(sizes.length, flexible)
+      writer.string(topic, flexible).count([...sizes.keys()].length, flexible)
       for (const [partition, size] of sizes.entries()) {
         writer.int32(partition).int64(size).int64(0n).int8(0)
         tags(writer, flexible)

@@ -15,6 +15,8 @@ export interface FakePartition {
 
 export interface FakeTopic {
   readonly name: string | null
+  /** The lower half of the topic id. */
+  readonly id?: bigint
   readonly partitions: readonly FakePartition[]
   readonly error?: number
   readonly internal?: boolean
@@ -102,7 +104,7 @@ export function metadataHead(
 export function metadataTopic(writer: Writer, version: number, topic: FakeTopic, tags = noTags): void {
   const flexible = version >= 9
   writer.int16(topic.error ?? 0).string(topic.name, flexible)
-  if (version >= 10) writer.int64(7n).int64(8n)
+  if (version >= 10) writer.int64(7n).int64(topic.id ?? 8n)
   writer.int8(topic.internal === true ? 1 : 0).count(topic.partitions.length, flexible)
   for (const partition of topic.partitions) metadataPartition(writer, version, partition, tags)
   if (version >= 8) writer.int32(-2147483648)

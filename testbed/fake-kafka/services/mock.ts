@@ -169,7 +169,7 @@ export class ServiceMock {
     if (api === 'DescribeLogDirs') return this.#logDirs(version)
     if (api === 'ListTransactions') return listTransactionsBody([])
     if (api === 'DescribeProducers') return describeProducersBody([])
-    if (api === 'OffsetForLeaderEpoch') return epochEndsBody(request, this.end)
+    if (api === 'OffsetForLeaderEpoch') return epochEndsBody(request, () => ({ end: this.end }))
     if (api === 'CreateTopics') return createTopicBody(request, (...topic) => this.#create(...topic))
     if (api === 'Produce') {
       return produceBody(request, (topic, partition, time) => ({

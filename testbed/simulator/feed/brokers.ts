@@ -40,7 +40,9 @@ export function topologyOf(cluster: Cluster): Topology {
 
 export function offsetsOf(cluster: Cluster, layout: Layout, mono: number): Offsets {
   const { partitions, brokers } = cluster
-  const answeredBy = new Int32Array(partitions.map(({ leader }) => (responds(cluster, brokers[leader - 1]) ? leader : -1)))
+  const answeredBy = new Int32Array(
+    partitions.map(({ leader }) => (responds(cluster, brokers[leader - 1]) ? leader : -1)),
+  )
   const column = (value: (partition: Partition) => number): Float64Array =>
     new Float64Array(partitions.map((partition, row) => (answeredBy[row] === -1 ? Number.NaN : value(partition))))
   const [latest, observedAt] = [column((p) => p.highWatermark), new Float64Array(partitions.length).fill(mono)]

@@ -67,7 +67,8 @@ export class Feed {
   }
 
   offsets(): void {
-    if (this.isAnyBrokerHeard) this.give('offsets', offsetsOf(this.#cluster, this.partitions.layout, this.#clock().mono))
+    if (this.isAnyBrokerHeard)
+      this.give('offsets', offsetsOf(this.#cluster, this.partitions.layout, this.#clock().mono))
   }
 
   disks(): void {

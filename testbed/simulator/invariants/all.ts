@@ -22,7 +22,7 @@ import {
   seriesAgreeWithStatus,
 } from './one-verdict.ts'
 import { noOkWhilePaging, onlyRepeatsAreUnstable, recurringFaultIsReported } from './recurrence.ts'
-import { reloadEqualsFreshStart } from './reload.ts'
+import { reloadTakesEffect } from './reload.ts'
 import { missedTimeMakesLowerBounds } from './restart.ts'
 import { yesIsSafe } from './safe-yes.ts'
 import {
@@ -62,7 +62,7 @@ export const invariants: readonly Invariant[] = [
   { number: 6, check: countersAgreeWithIncidents },
   { number: 6, check: failoversAgreeWithIncidents },
   { number: 6, check: incidentsAgreeWithClient },
-  { number: 7, check: reloadEqualsFreshStart },
+  { number: 7, check: reloadTakesEffect, isCheap: true, graceMs: bounds.recoveryMs },
   { number: 8, check: plannedWorkRaisesNoAlert },
   { number: 8, check: alertComesWhenWritesFail },
   { number: 9, check: reportsNameTheFaults, graceMs: bounds.stallMs },

@@ -1,7 +1,7 @@
 /** Invariant 4: no CRITICAL and no impact while the client is served, and no "serving" while it is not. */
 import { bounds } from '../bounds.ts'
 import { brokerOf, nameOf, stepMs, type Partition } from '../kafka/cluster.ts'
-import { storyTimeOf } from '../sources/world.ts'
+import { storyTimeOf } from '../wire/addresses.ts'
 import { canaryTopic } from '../story.ts'
 import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'

@@ -5,7 +5,7 @@ import type { Injection } from '../../story/truth.ts'
 import { bounds } from '../bounds.ts'
 import type { Partition } from '../kafka/cluster.ts'
 import type { Outputs } from '../outputs.ts'
-import { instantAt, storyTimeOf } from '../sources/world.ts'
+import { instantAt, storyTimeOf } from '../wire/addresses.ts'
 import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
 

@@ -2,7 +2,7 @@
 import type { Ending, Incident } from '../../../src/model/records/incident.ts'
 import type { Period } from '../../nights/oracle/periods.ts'
 import { bounds } from '../bounds.ts'
-import { storyTimeOf } from '../sources/world.ts'
+import { storyTimeOf } from '../wire/addresses.ts'
 import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
 import { nameOf, serversIn } from './report.ts'

@@ -5,8 +5,6 @@ import type { Truth } from '../truth.ts'
 export interface Moment {
   readonly truth: Truth
   readonly outputs: Outputs
-  /** After a reload: the outputs of an exporter that has had the new settings from its start. */
-  readonly fresh: Outputs | undefined
   /** The series at the last thorough check. */
   readonly earlier: { readonly at: number; readonly series: ReadonlyMap<string, number> } | undefined
 }

@@ -1,6 +1,6 @@
 /** Invariant 2: the margin, may-stop, the restart plan and the steps agree on whether a server can go. */
 import type { StopAnswer } from '../exporter.ts'
-import { answersExporter } from '../sources/world.ts'
+import { answersExporter } from '../wire/addresses.ts'
 import type { Moment, Objection } from './invariant.ts'
 import { stopActions } from './safe-yes.ts'
 

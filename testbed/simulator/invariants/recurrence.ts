@@ -2,7 +2,7 @@
 import { alertRules } from '../../../src/engine/tracking/faults/alerts.ts'
 import type { Injection } from '../../story/truth.ts'
 import { bounds } from '../bounds.ts'
-import { storyTimeOf } from '../sources/world.ts'
+import { storyTimeOf } from '../wire/addresses.ts'
 import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
 

@@ -4,7 +4,7 @@ import { overlaps, widened, type Period } from '../../nights/oracle/periods.ts'
 import type { Injection } from '../../story/truth.ts'
 import { bounds } from '../bounds.ts'
 import { voterNumberOf } from '../operator.ts'
-import { storyTimeOf } from '../sources/world.ts'
+import { storyTimeOf } from '../wire/addresses.ts'
 import type { Truth } from '../truth.ts'
 
 export interface Server {

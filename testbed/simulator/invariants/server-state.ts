@@ -3,7 +3,7 @@ import { bounds } from '../bounds.ts'
 import { isVoter, stepMs, type Cluster, type LifeEvent } from '../kafka/cluster.ts'
 import { voterNumberOf } from '../operator.ts'
 import type { Outputs } from '../outputs.ts'
-import { storyTimeOf } from '../sources/world.ts'
+import { storyTimeOf } from '../wire/addresses.ts'
 import type { Moment, Objection } from './invariant.ts'
 import { nameOf, serversIn } from './report.ts'
 

@@ -206,7 +206,10 @@ function runController(cluster: Cluster): void {
       cluster.uncleanElections = [...cluster.uncleanElections, cluster.now]
     if (partition.leader !== leader) beginEpoch(cluster, partition)
     else if (partition.isr !== isr) {
-      if (mode === 'zookeeper') partition.epoch++
+      if (mode === 'zookeeper') {
+        partition.epoch++
+        partition.epochStart = partition.logEnds[leader] ?? partition.epochStart
+      }
       noteChange(cluster)
     }
   }

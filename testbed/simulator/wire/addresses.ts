@@ -1,6 +1,6 @@
 /** The addresses of the simulated servers, and the date of a story. */
 import type { Instant } from '../../../src/model/time/instant.ts'
-import { type Cluster } from '../kafka/cluster.ts'
+import { isServing, type Broker, type Cluster } from '../kafka/cluster.ts'
 
 export const clusterId = 'simulated'
 
@@ -33,4 +33,8 @@ export function voterHost({ setup }: Cluster, id: number): string {
 
 export function voterAddress(cluster: Cluster, id: number): string {
   return `${voterHost(cluster, id)}:${cluster.setup.mode === 'zookeeper' ? 2181 : 9093}`
+}
+
+export function answersExporter(cluster: Cluster, broker: Broker): boolean {
+  return isServing(cluster, broker) && broker.hiddenSince === undefined
 }

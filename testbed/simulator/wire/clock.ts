@@ -76,14 +76,19 @@ export async function passUntil(until: number): Promise<void> {
   nowMs = Math.max(nowMs, until)
 }
 
-/** Lets time pass until the work is done. The cluster stands still meanwhile, so this is for short work. */
-export async function finish<Result>(work: Promise<Result>, deadlineMs = 60_000): Promise<Result> {
+/** Lets time pass until the work is done, but not beyond `until`. Returns undefined if it is not done by then. */
+export async function passWhile<Value>(work: Promise<Value>, until: number): Promise<{ value: Value } | undefined> {
   const state = { isDone: false }
   const done = (): void => void (state.isDone = true)
   work.then(done, done)
-  const until = nowMs + deadlineMs
   await passUntil(nowMs)
   while (!state.isDone && nowMs < until) await passUntil(nowMs + 1)
-  if (!state.isDone) throw new Error(`the exporter has not finished within ${deadlineMs} ms`)
-  return work
+  return state.isDone ? { value: await work } : undefined
+}
+
+/** Lets time pass until the work is done. The cluster stands still meanwhile, so this is for short work. */
+export async function finish<Value>(work: Promise<Value>): Promise<Value> {
+  const result = await passWhile(work, nowMs + 60_000)
+  if (result === undefined) throw new Error('the exporter has not finished within a minute')
+  return result.value
 }
