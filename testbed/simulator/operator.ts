@@ -32,7 +32,7 @@ export class Operator {
   #askedAt = -Infinity
   /** The requests of other holders that are due in this second. */
   readonly #requests: Extract<Act, { do: 'take-turn' | 'try-turns' }>[] = []
-  #requesting: Promise<void> | undefined
+  #isRequesting = false
   #holders = 0
   /** Broker id -> how long after its exit it is started again. */
   readonly #restarts = new Map<number, number>()
@@ -112,9 +112,11 @@ export class Operator {
 
   /** Begins the requests for turns that are due, one after the other. `check` gets each yes before any server stops. */
   requestTurns(check: CheckTurn, onError: (error: unknown) => void): void {
-    this.#requesting ??= this.#requestTurns(check)
+    if (this.#isRequesting) return
+    this.#isRequesting = true
+    void this.#requestTurns(check)
       .catch(onError)
-      .finally(() => (this.#requesting = undefined))
+      .finally(() => (this.#isRequesting = false))
   }
 
   async #requestTurns(check: CheckTurn): Promise<void> {

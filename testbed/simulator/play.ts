@@ -62,7 +62,8 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
         trace?.(traceLine(cluster, acts))
         continue
       }
-      await passUntil(cluster.now + readAtMs)
+      // A scrape waits for the first polls of a new process.
+      await passUntil(restart === undefined ? cluster.now + readAtMs : cluster.now + stepMs - 1)
       const plan = asksForPlan() ? await passWhile(exporter.restartPlan(), cluster.now + stepMs - 1) : undefined
       exporter.atOneInstant(() => {
         if (skipsInvariants) checker.status = exporter.status()

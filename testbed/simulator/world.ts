@@ -53,7 +53,7 @@ export class World {
 
   /** Starts the exporter at a random moment of the current second, which decides when its sources poll. */
   async start(): Promise<Exporter> {
-    await passUntil(now() + this.random.below(stepMs / 2))
+    await passUntil(now() + this.random.below(stepMs - 100))
     const exporter = new Exporter(this.#flags())
     await finish(exporter.restore())
     exporter.start()

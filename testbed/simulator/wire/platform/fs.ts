@@ -1,6 +1,8 @@
 /** `node:fs` and `node:fs/promises` in the world. Real files would finish their I/O at times that no seed decides. */
 import { fs, vol } from 'memfs'
 
+// memfs binds its functions.
+// oxlint-disable typescript/unbound-method
 export const { appendFileSync, closeSync, constants, existsSync, fstatSync, mkdirSync, mkdtempSync, openSync } = fs
 export const { readdirSync, readFileSync, readSync, renameSync, rmSync, statSync, writeFileSync } = fs
 export const { lstat, readFile, rm, stat } = fs.promises
