@@ -2,10 +2,10 @@
  * The panel "Next steps". It turns the labels of `kafka_ha_next_step` into sentences with Grafana's value mappings,
  * because a sentence in a label would start a new series whenever its wording changed.
  */
-import type { Action, StepReason } from '../src/answers/advice/recovery.ts'
 import { reasons as stepReasons } from '../src/answers/advice/reasons.ts'
 import { clusterTitles, list, type AnyPanel, type Texts } from './panels.ts'
 import { maxOf } from './queries.ts'
+import type { Action, StepReason } from '../src/wording/step.ts'
 
 /** `$1` is the target, such as `broker 2`. */
 const byAction: Readonly<Record<Action, string>> = {

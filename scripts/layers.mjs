@@ -20,29 +20,30 @@ const order = [
 ]
 
 /**
- * The floors of engine/, lowest first. Each imports only from itself and from lower floors, types included. A subject
+ * The floors of the engine, lowest first. Each imports only from itself and from lower floors, types included. A subject
  * therefore cannot name `History`, `Judgement` or `Situation`, and its signature has to say what it reads.
  */
 const engineFloors = [
-  'subjects/',
-  'history.ts',
-  'update/',
-  'judgement.ts',
-  'records/',
-  'situation.ts',
-  'questions/',
-  'tracking/',
-  'clock-steps.ts',
-  'time-shift.ts',
-  'pace.ts',
-  'steady.ts',
-  'store.ts',
+  'engine/subjects/',
+  'engine/history.ts',
+  'engine/update/',
+  'engine/judgement.ts',
+  'engine/records/',
+  'engine/situation.ts',
+  'engine/questions/',
+  'wording/',
+  'engine/tracking/',
+  'engine/clock-steps.ts',
+  'engine/time-shift.ts',
+  'engine/pace.ts',
+  'engine/steady.ts',
+  'engine/store.ts',
 ]
 
 const net = 'collect/net/'
 const protocols = [net, 'collect/kafka/', 'collect/zookeeper/', 'collect/logs/']
 const sources = 'collect/sources/'
-const verdicts = ['engine/']
+const verdicts = ['engine/', 'wording/']
 const faults = 'engine/tracking/faults/'
 const lifecycle = 'engine/tracking/alert-lifecycle/'
 const store = 'engine/store.ts'
@@ -79,6 +80,7 @@ const mayImport = {
   [sources]: [...protocols, 'collect/pod-logs/'],
 
   'engine/': [],
+  'wording/': ['engine/'],
   [lifecycle]: verdicts,
   [store]: [...verdicts, 'engine/clock-steps.ts', `${lifecycle}recovery.ts`, sources],
 
@@ -96,9 +98,6 @@ const mayImport = {
     ...['answers/status/notice-text.ts', 'answers/status/problem-text.ts', 'answers/advice/room-steps.ts'],
     ...verdicts,
     store,
-    'answers/advice/commands.ts',
-    'answers/advice/sentences.ts',
-    'answers/advice/certificate-text.ts',
   ],
   [status]: [...judged, ...decisions, store, journal],
   [topics]: [...verdicts, store, 'answers/risks/', status],
@@ -126,7 +125,7 @@ const mayImport = {
     status,
     topics,
     failoverTest,
-    'answers/advice/sentences.ts',
+    'wording/sentences.ts',
     'engine/questions/what-if/tolerance.ts',
     'outputs/report/',
     `${net}event-loop.ts`,
@@ -228,18 +227,23 @@ export function importProblem(file, specifier) {
   return orderProblem(path, target) ?? floorProblem(path, target) ?? folderProblem(key, target)
 }
 
+const floorOf = (path) => engineFloors.findIndex((floor) => path.startsWith(floor))
+
+/** A floor outside the folder engine/ belongs to that layer too. */
+const layerOf = (path) => order.findIndex((layer) => (floorOf(path) === -1 ? path : 'engine/').startsWith(layer))
+
 function orderProblem(path, target) {
-  const [from, to] = [path, target].map((each) => order.findIndex((layer) => each.startsWith(layer)))
+  const [from, to] = [path, target].map(layerOf)
   if (to !== -1 && to <= from) return undefined
   return `${order[from]} must not import ${target}. Each layer imports only from those before it: ${order.join(', ')} (scripts/layers.mjs)`
 }
 
 function floorProblem(path, target) {
-  if (!path.startsWith('engine/')) return undefined
-  const [from, to] = [path, target].map((each) => engineFloors.findIndex((floor) => each.startsWith(`engine/${floor}`)))
+  if (order[layerOf(path)] !== 'engine/') return undefined
+  const [from, to] = [path, target].map(floorOf)
   if (from === -1) return `src/${path} is on no floor of the engine: add it to scripts/layers.mjs`
   if (to <= from) return undefined
-  return `engine/${engineFloors[from]} must not import ${target}. Take what you read as a parameter. Each part imports only from those before it: ${engineFloors.join(', ')} (scripts/layers.mjs)`
+  return `${engineFloors[from]} must not import ${target}. Take what you read as a parameter. Each part imports only from those before it: ${engineFloors.join(', ')} (scripts/layers.mjs)`
 }
 
 function folderProblem(key, target) {

@@ -6,7 +6,14 @@ import { join, relative, sep } from 'node:path'
 const source = join(import.meta.dirname, '..', 'src')
 
 /** The code that receives the store's state. Other code cannot import its type (scripts/layers.mjs). */
-const readers = ['engine/tracking/alert-lifecycle/', 'answers/', 'outputs/', 'server/cluster.ts', 'commands/check/']
+const readers = [
+  'engine/tracking/alert-lifecycle/',
+  'wording/',
+  'answers/',
+  'outputs/',
+  'server/cluster.ts',
+  'commands/check/',
+]
 /** These save and restore the history, or read facts to decide how to connect. They answer no question. */
 const exempt = ['outputs/state-file/', 'answers/turns/', 'commands/check/find-zookeeper.ts']
 

@@ -11,10 +11,11 @@ import { sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { obstaclesOf } from './cautions.ts'
 import { minIsrCautions } from './election-steps.ts'
 import { nextSteps } from './next-steps.ts'
-import { downBrokerIds, idsOf, startsBrokers } from './recovery.ts'
-import { caution, cautionWithReason, textOf, type Caution } from './sentences.ts'
+import { downBrokerIds, startsBrokers } from './recovery.ts'
+import { caution, cautionWithReason, textOf, type Caution } from '../../wording/sentences.ts'
 import { keepDisks, possiblyRunning, withEachCautionOnce } from './shared-cautions.ts'
 import { restartsBroker } from './step-guards.ts'
+import { idsOf } from '../../wording/step.ts'
 
 interface Row {
   /** The cautions to give if no facts are known. They must be right beside any step. */

@@ -9,10 +9,11 @@ import type { Situation } from '../../engine/situation.ts'
 import { stallingDirs, type Deferral } from './disk-steps.ts'
 import { minIsrCautions } from './election-steps.ts'
 import type { Problem } from './next-steps.ts'
-import { idsOf, startsBrokers, type Step } from './recovery.ts'
+import { startsBrokers } from './recovery.ts'
 import { degradedAdvice, type DegradedAdvice } from './replication-faults.ts'
-import { caution, type Caution } from './sentences.ts'
-import { registryName } from './step-words.ts'
+import { caution, type Caution } from '../../wording/sentences.ts'
+import { registryName } from '../../wording/step-words.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 export type Cautions = (situation: Situation, problem: Problem) => readonly Caution[]
 

@@ -1,7 +1,7 @@
 /** The steps for TLS certificates that clients reject. */
 import { isLockedOut, rejectedCertificates } from '../../engine/questions/servers/certificates.ts'
 import type { Situation } from '../../engine/situation.ts'
-import type { Step } from './recovery.ts'
+import type { Step } from '../../wording/step.ts'
 
 export function renewalSteps(situation: Situation): readonly Step[] {
   return [...Map.groupBy(rejectedCertificates(situation), ({ kind }) => kind)].flatMap(([kind, servers]): Step[] => {

@@ -3,9 +3,9 @@ import { isRejection, type Failure } from '../../model/helpers/result.ts'
 import { accessCauseOf, type AccessCause } from '../../engine/tracking/faults/no-access.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { connectionFailureOf } from '../../engine/subjects/brokers/details.ts'
-import { brokerStep, idsOf, type Step } from './recovery.ts'
-import { caution } from './sentences.ts'
-import { plainAction, targetsText, type Words } from './step-words.ts'
+import { caution } from '../../wording/sentences.ts'
+import { plainAction, targetsText, type Words } from '../../wording/step-words.ts'
+import { brokerStep, idsOf, type Step } from '../../wording/step.ts'
 
 function failureOf({ judgement }: Situation, [id = -1]: readonly number[]): Failure | undefined {
   return connectionFailureOf(judgement.brokers.get(id))

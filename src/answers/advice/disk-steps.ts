@@ -10,10 +10,11 @@ import { logDirProblems } from '../../engine/questions/brokers/log-dirs.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
-import { brokerStep, failedDirAction, recoverBrokers, type Action, type StepReason, type Step } from './recovery.ts'
+import { failedDirAction, recoverBrokers } from './recovery.ts'
 import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
 import { degradedAdvice, stopsBroker } from './replication-faults.ts'
 import { fillingSteps } from './room-steps.ts'
+import { brokerStep, type Action, type StepReason, type Step } from '../../wording/step.ts'
 
 /** Why the restart of a broker with an offline log directory has to wait. */
 export type Deferral =

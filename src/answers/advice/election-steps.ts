@@ -5,10 +5,11 @@ import { offlinePartitions, type ForcedElection } from '../../engine/questions/d
 import type { Situation } from '../../engine/situation.ts'
 import { isQuorumUnproven } from '../../engine/questions/quorum/proof.ts'
 import { hasQuorumText } from './failover-text.ts'
-import { tool } from './commands.ts'
-import { brokerStep, downBrokerIds, idsOf, recoverBrokers, type Step } from './recovery.ts'
-import { caution, cautionWithReason, withCommand, type Caution } from './sentences.ts'
-import { targetsText, type StepWords, type Words } from './step-words.ts'
+import { tool } from '../../wording/commands.ts'
+import { downBrokerIds, recoverBrokers } from './recovery.ts'
+import { caution, cautionWithReason, withCommand, type Caution } from '../../wording/sentences.ts'
+import { targetsText, type StepWords, type Words } from '../../wording/step-words.ts'
+import { brokerStep, idsOf, type Step } from '../../wording/step.ts'
 
 const ascending = (ids: Iterable<number>): readonly number[] => [...new Set(ids)].sort((a, b) => a - b)
 

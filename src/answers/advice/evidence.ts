@@ -3,7 +3,7 @@
  * that shows the cause, so a new reason justifies no such action until it is listed here.
  */
 import type { Situation } from '../../engine/situation.ts'
-import type { Action, StepReason, Step } from './recovery.ts'
+import type { Action, StepReason, Step } from '../../wording/step.ts'
 
 /**
  * The reasons that justify stopping a broker. Other brokers or the canary show these faults, so they never rest on the

@@ -8,10 +8,17 @@ import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { badMetadataRecord } from '../../model/facts/exit-lines.ts'
 import { surveyOf } from '../../engine/questions/what-if/start-order.ts'
-import { idsOf, type Step } from './recovery.ts'
-import { caution } from './sentences.ts'
+import { caution } from '../../wording/sentences.ts'
 import { keepDisks } from './shared-cautions.ts'
-import { byNumber, directoryText, plainAction, targetsText, type ClauseWords, type Words } from './step-words.ts'
+import {
+  byNumber,
+  directoryText,
+  plainAction,
+  targetsText,
+  type ClauseWords,
+  type Words,
+} from '../../wording/step-words.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 /** Quotes the exception, which an operator can search for if the step's own words do not help. */
 export function loggedErrorText(step: Step): string | undefined {

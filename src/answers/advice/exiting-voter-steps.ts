@@ -5,8 +5,8 @@ import type { Situation } from '../../engine/situation.ts'
 import { quoteText } from '../../model/facts/log-errors.ts'
 import { capitalize, list } from '../../model/text/text.ts'
 import { metadataLogRepair } from './exit-text.ts'
-import type { Step, StepReason, StepTarget } from './recovery.ts'
-import { byNumber, targetsText, type Words } from './step-words.ts'
+import { byNumber, targetsText, type Words } from '../../wording/step-words.ts'
+import type { Step, StepReason, StepTarget } from '../../wording/step.ts'
 
 const nameOf = ({ kind, id }: ExitingVoter): string =>
   `${kind === 'zookeeper' ? 'ZooKeeper server' : 'controller'} ${id}`

@@ -3,12 +3,12 @@ import { addressText } from '../../model/helpers/address.ts'
 import { brokers, capitalize, truncate } from '../../model/text/text.ts'
 import { configuredIsrShrinkMs } from '../../engine/questions/brokers/failover-timing.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { idsOf, type Step } from './recovery.ts'
-import { byNumber, clauseOf, plainAction, targetsText, type Words } from './step-words.ts'
+import { byNumber, clauseOf, plainAction, targetsText, type Words } from '../../wording/step-words.ts'
 import { isQuorumSuspect, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
 import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 type Judged = Pick<Situation, 'judgement'>
 

@@ -9,7 +9,7 @@ import type { Situation, Watched } from '../../engine/situation.ts'
 import { obstaclesOf } from './cautions.ts'
 import { cautionsOfProblem, nextSteps, problemsOf } from './next-steps.ts'
 import { wordsOf } from './reasons.ts'
-import { startsBrokers, type Step } from './recovery.ts'
+import { startsBrokers } from './recovery.ts'
 import {
   caution,
   sentence,
@@ -18,11 +18,12 @@ import {
   withoutReason,
   type Caution,
   type Sentence,
-} from './sentences.ts'
+} from '../../wording/sentences.ts'
 import { copyFirstText, keepDiskText } from './start-text.ts'
 import { runningText } from './step-text.ts'
 import { withEachCautionOnce } from './shared-cautions.ts'
 import { cautionsOfAlerts } from './alert-cautions.ts'
+import type { Step } from '../../wording/step.ts'
 
 /**
  * The default length limit of brief advice. It leaves room for the problem in the 1,024 characters of a PagerDuty

@@ -1,9 +1,10 @@
 /** The steps for servers whose whole host is unreachable. They name the host, and each host once. */
 import { isOwnHostAlone, unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { list } from '../../model/text/text.ts'
-import { brokerStep, downBrokerIds, type Step } from './recovery.ts'
+import { downBrokerIds } from './recovery.ts'
 import { startOrderOf } from '../../engine/questions/what-if/start-order.ts'
+import { brokerStep, type Step } from '../../wording/step.ts'
+import { hostsOf } from '../../wording/step-words.ts'
 
 export function withHosts(situation: Situation, step: Step, all: readonly Step[]): Step {
   const { action, kind } = step
@@ -28,16 +29,6 @@ export function withLookFromOutside(situation: Situation, steps: readonly Step[]
   if (!steps.some(({ action }) => action === 'bring_back') || !isOwnHostAlone(situation)) return steps
   const look = brokerStep('check_network', downBrokerIds(situation), 'own_host')
   return [look, ...steps.filter(({ reason }) => reason !== 'host_silent')]
-}
-
-/** The hosts that a step brings back. Empty unless all of its targets are whole hosts. */
-export function hostsOf({ action, targets }: Step): readonly string[] {
-  const hosts = targets.flatMap(({ host }) => host ?? [])
-  return action === 'bring_back' && hosts.length === targets.length ? [...new Set(hosts)] : []
-}
-
-export function hostsText(hosts: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
-  return `${hosts.length === 1 || conjunction === 'or' ? 'host' : 'hosts'} ${list(hosts, conjunction)}`
 }
 
 /**

@@ -4,9 +4,9 @@
  */
 import type { ServiceTraits } from '../../model/facts/service.ts'
 import { list, truncate } from '../../model/text/text.ts'
-import type { Action, StepReason, Step } from './recovery.ts'
-import { caution } from './sentences.ts'
-import { targetsText, type Words } from './step-words.ts'
+import { caution, supportCase } from '../../wording/sentences.ts'
+import { targetsText, type Words } from '../../wording/step-words.ts'
+import type { Action, StepReason, Step } from '../../wording/step.ts'
 
 type IsForUser = (step: Step, service: ServiceTraits) => boolean
 
@@ -74,11 +74,6 @@ export function forService(service: ServiceTraits, steps: readonly Step[]): read
   )
   return [...own, ...merged]
 }
-
-const supportCase = 'If no maintenance or overload explains the fault, open a support case.'
-
-/** The advice for a finding without steps whose usual advice only the provider could follow. */
-export const providerAdvice = `Check the cluster in the provider's console. ${supportCase}`
 
 export const providerWords: Words = (step, { judgement }) => {
   // The console of a provisioned cluster may offer a reboot.

@@ -5,9 +5,9 @@ import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { truncate } from '../../model/text/text.ts'
 import { formatText } from './new-disk-text.ts'
-import { idsOf, type Action, type StepReason, type Step } from './recovery.ts'
-import { caution, type Caution } from './sentences.ts'
-import { targetsText, type StepWords, type Words } from './step-words.ts'
+import { caution, type Caution } from '../../wording/sentences.ts'
+import { targetsText, type StepWords, type Words } from '../../wording/step-words.ts'
+import { idsOf, type Action, type StepReason, type Step } from '../../wording/step.ts'
 
 const changes: readonly Action[] = ['start', 'bring_back', 'restart', 'stop', 'kill', 'replace_controller']
 const forecasts: readonly StepReason[] = ['failover', 'leaves_isr', 'election']

@@ -11,11 +11,11 @@ import {
 import { compareSettings } from '../../engine/questions/migration/settings.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { settingEffects, settingText } from './controller-settings.ts'
-import type { Action, Step } from './recovery.ts'
-import { caution, code, withCommand, type Caution, type AdviceLine } from './sentences.ts'
-import type { Words } from './step-words.ts'
+import { caution, code, withCommand, type Caution, type AdviceLine } from '../../wording/sentences.ts'
+import type { Words } from '../../wording/step-words.ts'
 import { saslHint, zookeeperShell } from './zookeeper-shell.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import type { Action, Step } from '../../wording/step.ts'
 
 interface Phrases {
   readonly situation: Situation

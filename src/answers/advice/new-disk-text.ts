@@ -2,10 +2,10 @@
 import { shellWord } from '../../model/text/shell.ts'
 import { combinedVoters, storageFormat } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { tool, toolsDuringFault } from './commands.ts'
-import { idsOf, type Step } from './recovery.ts'
-import { cautionWithStep, withCommand, type AdviceLine } from './sentences.ts'
-import type { StepWords } from './step-words.ts'
+import { tool, toolsDuringFault } from '../../wording/commands.ts'
+import { cautionWithStep, withCommand, type AdviceLine } from '../../wording/sentences.ts'
+import type { StepWords } from '../../wording/step-words.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 export function newDiskText(steps: readonly Step[], situation: Situation): readonly AdviceLine[] {
   const ids = steps.filter(({ action }) => action === 'replace_disk').flatMap(idsOf)

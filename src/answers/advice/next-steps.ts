@@ -43,18 +43,13 @@ import { downBeforeSlow } from './problem-order.ts'
 import { overdueWait } from './overdue-waits.ts'
 import { withMetadataFirst } from './metadata-steps.ts'
 import {
-  brokerStep,
   downBrokerIds,
-  idsOf,
   quorumToStart,
   recoverBrokers,
   recoverQuorum,
   repairBeforeStart,
   restoreServerList,
   startsBrokers,
-  type StepReason,
-  type Step,
-  type StepTarget,
 } from './recovery.ts'
 import {
   blockedFollowers,
@@ -82,6 +77,7 @@ import type { MigrationProblemName } from '../../engine/questions/migration/prob
 import { currentAttempt, isStarting } from '../../engine/questions/servers/exits.ts'
 import type { UnstableServer } from '../../engine/tracking/faults/unstable.ts'
 import { unstableStep } from './unstable-steps.ts'
+import { brokerStep, idsOf, type StepReason, type Step, type StepTarget } from '../../wording/step.ts'
 
 export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
 

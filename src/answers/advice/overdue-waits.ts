@@ -10,8 +10,8 @@ import type { Situation } from '../../engine/situation.ts'
 import { slowStartMs } from '../../engine/subjects/server-lifecycle/attempt.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumName } from './failover-text.ts'
-import { brokerStep, type Step } from './recovery.ts'
-import { targetsText, type Words } from './step-words.ts'
+import { targetsText, type Words } from '../../wording/step-words.ts'
+import { brokerStep, type Step } from '../../wording/step.ts'
 
 /**
  * How long a wait may last. A session's expiry, an election and a shrinking ISR each take less than a minute. A start

@@ -3,9 +3,9 @@ import { podOfServer, podReportsOf, terminationSince } from '../../engine/questi
 import type { Situation } from '../../engine/situation.ts'
 import type { PodReport, PodState } from '../../model/facts/pod-state.ts'
 import { count } from '../../model/text/text.ts'
-import type { Action, Step } from './recovery.ts'
-import { code, type Sentence } from './sentences.ts'
+import { code, type Sentence } from '../../wording/sentences.ts'
 import { outageOf } from '../../engine/questions/servers/exits.ts'
+import type { Action, Step } from '../../wording/step.ts'
 
 const maxPods = 3
 const startActions: readonly Action[] = ['start', 'bring_back']

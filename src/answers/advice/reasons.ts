@@ -3,7 +3,7 @@
  * wordings are in the files beside this one. step-text.ts and full-advice.ts select the parts for each output.
  */
 import { capitalize, count } from '../../model/text/text.ts'
-import { renewalWords } from './certificate-text.ts'
+import { renewalWords } from '../../wording/certificate-text.ts'
 import { linkWords, listenerWords, rejectionWords } from './connection-steps.ts'
 import { electionWords, forcedElectionWords, holdWords, minIsrCautions, noSafeOrderWords } from './election-steps.ts'
 import {
@@ -40,7 +40,6 @@ import { keepsExitingWords } from './exiting-voter-steps.ts'
 import { newVoterWords } from './new-disk-text.ts'
 import { overdueWaitWords } from './overdue-waits.ts'
 import { isStartedByKubernetes, podSentences } from './pod-text.ts'
-import { idsOf, type StepReason } from './recovery.ts'
 import {
   degradedWords,
   isrRecoveryWords,
@@ -50,7 +49,7 @@ import {
   unlessRequestIsStuck,
 } from './replication-text.ts'
 import { unknownDiskWords, writerWords } from './room-steps.ts'
-import { caution } from './sentences.ts'
+import { caution } from '../../wording/sentences.ts'
 import { failedElectionText } from './start-text.ts'
 import {
   allBrokersText,
@@ -61,13 +60,14 @@ import {
   repairedBy,
   targetsText,
   type Words,
-} from './step-words.ts'
+} from '../../wording/step-words.ts'
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
 import { isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
 import { withRepeatedError } from './repeated-error-text.ts'
 import { restartLoopWords, unstableWords } from './unstable-steps.ts'
+import { idsOf, type StepReason } from '../../wording/step.ts'
 
 interface Row {
   /**

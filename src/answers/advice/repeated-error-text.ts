@@ -4,8 +4,9 @@ import type { Situation } from '../../engine/situation.ts'
 import { repeatedErrorQuote, isRepeated } from '../../engine/subjects/repeated-errors.ts'
 import { lifecycleKey, type ServerLifecycle } from '../../engine/subjects/server-lifecycle/lifecycle.ts'
 import { serverText } from '../../model/records/turns.ts'
-import { isRecovery, type StepReason, type Step } from './recovery.ts'
-import type { StepWords } from './step-words.ts'
+import { isRecovery } from './recovery.ts'
+import type { StepWords } from '../../wording/step-words.ts'
+import type { StepReason, Step } from '../../wording/step.ts'
 
 type ServerKey = Pick<ServerLifecycle, 'kind' | 'id'>
 

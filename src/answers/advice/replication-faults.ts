@@ -39,9 +39,9 @@ import type { Situation } from '../../engine/situation.ts'
 import { rowsLedBy } from '../../engine/subjects/partitions/leader-rows.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
-import { brokerStep, type Step } from './recovery.ts'
 import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
 import { pausingStepsOfStall } from './unstable-steps.ts'
+import { brokerStep, type Step } from '../../wording/step.ts'
 
 /** Why a stop would not cure a degraded broker, or would make the outage worse. */
 export type StopObstacle =

@@ -7,11 +7,11 @@ import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { hasStuckRequest } from '../../engine/subjects/brokers/details.ts'
 import type { ThrottleKeys } from '../../engine/subjects/partitions/throttles.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { tool, toolsDuringFault, type KafkaTools } from './commands.ts'
-import { idsOf, type Step } from './recovery.ts'
-import { caution, cautionWithStep, withCommand } from './sentences.ts'
-import { targetsText, type StepWords, type Words } from './step-words.ts'
+import { tool, toolsDuringFault, type KafkaTools } from '../../wording/commands.ts'
+import { caution, cautionWithStep, withCommand } from '../../wording/sentences.ts'
+import { targetsText, type StepWords, type Words } from '../../wording/step-words.ts'
 import { sparedBrokers } from './shared-cautions.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 /** What to examine on a degraded broker, as the object of "check". */
 export const checksByReason: Readonly<Record<DegradedReason, (broker: string) => string>> = {

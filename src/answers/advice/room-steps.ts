@@ -8,10 +8,11 @@ import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { isFreeSpaceKnown } from '../../engine/questions/brokers/log-dirs.ts'
 import { isAboutToFail, type DiskProblem } from '../../engine/subjects/brokers/disks.ts'
-import { toolsDuringFault } from './commands.ts'
-import { brokerStep, downBrokerIds, idsOf, isRecovery, repairBeforeStart, type Step } from './recovery.ts'
-import { withCommand, type AdviceLine } from './sentences.ts'
-import { byNumber, targetsText, type Words } from './step-words.ts'
+import { toolsDuringFault } from '../../wording/commands.ts'
+import { downBrokerIds, isRecovery, repairBeforeStart } from './recovery.ts'
+import { withCommand, type AdviceLine } from '../../wording/sentences.ts'
+import { byNumber, targetsText, type Words } from '../../wording/step-words.ts'
+import { brokerStep, idsOf, type Step } from '../../wording/step.ts'
 
 const maxTopics = 5
 

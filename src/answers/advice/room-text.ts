@@ -4,9 +4,9 @@ import { diskUsage, type Storage } from '../../engine/questions/brokers/disk-usa
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import type { DiskForecast } from '../../engine/subjects/disks/forecast.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { idsOf, type Step } from './recovery.ts'
 import { writerSteps } from './room-steps.ts'
-import { directoryText } from './step-words.ts'
+import { directoryText } from '../../wording/step-words.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 /** The most disks that one text covers, the most urgent first. In the numbered list, each step has its own text. */
 const maxDisks = 3

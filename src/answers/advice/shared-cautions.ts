@@ -5,9 +5,15 @@
 import { brokers } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
-import type { Step } from './recovery.ts'
-import { cautionWithReason, isCaution, type Caution, type CautionScope, type Sentence } from './sentences.ts'
+import {
+  cautionWithReason,
+  isCaution,
+  type Caution,
+  type CautionScope,
+  type Sentence,
+} from '../../wording/sentences.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
+import type { Step } from '../../wording/step.ts'
 
 /** For each scope, the narrower scopes whose cautions it makes needless. The relation is transitive. */
 const replaces: Readonly<Record<CautionScope, readonly CautionScope[]>> = {

@@ -7,14 +7,14 @@ import { isQuorumSuspect } from '../../engine/questions/quorum/proof.ts'
 import { mayVote } from '../../engine/questions/what-if/processes.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/start-order.ts'
-import { disksToKeep, idsOf, needsNoStart, startsBrokers, type Step } from './recovery.ts'
-import { caution, type Caution, type AdviceLine } from './sentences.ts'
-import { targetsText } from './step-words.ts'
-import { hostsOf } from './host-steps.ts'
+import { disksToKeep, needsNoStart, startsBrokers } from './recovery.ts'
+import { caution, type Caution, type AdviceLine } from '../../wording/sentences.ts'
+import { targetsText, hostsOf } from '../../wording/step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
 import { currentAttempt, withoutStartMs, lifecycleOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
 import { unloggedStartAdvice } from './lifecycle-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
   const holders = [...new Set(starts.flatMap(idsOf))]

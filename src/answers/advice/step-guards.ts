@@ -11,9 +11,10 @@ import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { settlingMs } from '../../engine/questions/servers/exits.ts'
 import { timeToReactMs } from '../../engine/questions/brokers/failover-timing.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { brokerStep, idsOf, isRecovery, recoverBrokers, startsBrokers, type Step } from './recovery.ts'
+import { isRecovery, recoverBrokers, startsBrokers } from './recovery.ts'
 import { mayVote } from '../../engine/questions/what-if/processes.ts'
 import { startOrderOf, type StartOrder } from '../../engine/questions/what-if/start-order.ts'
+import { brokerStep, idsOf, type Step } from '../../wording/step.ts'
 
 const awaitsStart = ({ action, reason }: Step): boolean => action === 'wait' && reason === 'starting'
 

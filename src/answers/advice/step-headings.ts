@@ -1,4 +1,4 @@
-import type { Action } from './recovery.ts'
+import type { Action } from '../../wording/step.ts'
 
 /** The name of each kind of step, which is the heading of its section under "Next steps" in docs/runbooks.md. */
 export const stepHeadings: Readonly<Record<Action, string>> = {

@@ -8,9 +8,9 @@ import type { Situation } from '../../engine/situation.ts'
 import { firstWithHostsOf, hostCondition } from './host-steps.ts'
 import { newDiskText } from './new-disk-text.ts'
 import { reasons, wordsOf } from './reasons.ts'
-import { idsOf, sessionWaitBefore, startsBrokers, type Step } from './recovery.ts'
+import { sessionWaitBefore, startsBrokers } from './recovery.ts'
 import { roomSentences } from './room-text.ts'
-import { sentence, textOf, unsaid, type AdviceLine, type Sentence } from './sentences.ts'
+import { sentence, textOf, unsaid, type AdviceLine, type Sentence } from '../../wording/sentences.ts'
 import {
   earlierStartText,
   copyFirstText,
@@ -21,8 +21,9 @@ import {
   stillRunsText,
   unconfirmedText,
 } from './start-text.ts'
-import { actionPhrases, byNumber, targetsText, type ClauseWords, type SentenceWords } from './step-words.ts'
+import { actionPhrases, byNumber, targetsText, type ClauseWords, type SentenceWords } from '../../wording/step-words.ts'
 import { withEachCautionOnce } from './shared-cautions.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 type Sequence = readonly { readonly step: Step; readonly words: ClauseWords }[]
 /** Sentences that depend on each other. A repeated passage is left out as a whole, and never sentence by sentence. */

@@ -6,9 +6,9 @@ import { listHas } from '../../model/helpers/int-lists.ts'
 import { serverText } from '../../model/records/turns.ts'
 import { episodesClause } from '../incidents/episode-text.ts'
 import { serviceOutputText } from './exit-text.ts'
-import type { Step } from './recovery.ts'
-import { caution } from './sentences.ts'
-import { targetsText, type Words } from './step-words.ts'
+import { caution } from '../../wording/sentences.ts'
+import { targetsText, type Words } from '../../wording/step-words.ts'
+import type { Step } from '../../wording/step.ts'
 
 export function unstableStep({ kind, id, pattern }: UnstableServer): Step {
   const targets = [{ id, name: kind === 'controller' ? serverText({ kind, id }) : id }]

@@ -3,7 +3,7 @@ import { shellWord } from '../../model/text/shell.ts'
 import { zookeeperConnectOf } from '../../engine/questions/migration/phase.ts'
 import { brokerValues } from '../../engine/questions/migration/settings.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { isPrintable } from './commands.ts'
+import { isPrintable } from '../../wording/commands.ts'
 
 const jaasVariable = 'KAFKA_OPTS=-Djava.security.auth.login.config=BROKER_JAAS_FILE'
 

@@ -3,7 +3,7 @@ import { isSameServer } from '../../model/records/turns.ts'
 import { sources } from '../../model/sources.ts'
 import { isPresumedReal } from '../../engine/tracking/failovers/confirmation.ts'
 import { causeKinds, isOfCertificate, type CauseKind } from './cause-kinds.ts'
-import type { CauseTraits } from './cause-traits.ts'
+import type { CauseTraits } from '../../wording/cause-traits.ts'
 import { isOwnFailure } from './confirmation.ts'
 import { isSucceededBy } from './episodes.ts'
 import {

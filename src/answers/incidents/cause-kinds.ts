@@ -2,7 +2,7 @@
 import type { Cause as AnyCause } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import type { ServerFailureCause } from '../../engine/records/failovers.ts'
-import { workedAgain, type CauseTraits } from './cause-traits.ts'
+import { workedAgain, type CauseTraits } from '../../wording/cause-traits.ts'
 import { originKinds, type OriginKind } from './origins.ts'
 
 export type CauseKind = ServerFailureCause | 'down' | 'unconfirmed' | DegradedReason | OriginKind

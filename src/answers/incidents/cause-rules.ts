@@ -4,7 +4,7 @@
  */
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { isOfCertificate } from './cause-kinds.ts'
-import { evidenceRanks } from './cause-traits.ts'
+import { evidenceRanks } from '../../wording/cause-traits.ts'
 import { briefMs, hasExplanation, isPlanned, lengthOf, type RecordFacts } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
 import { isOfDisk, shareServer, traitsOf, type CandidateCause } from './candidate-causes.ts'

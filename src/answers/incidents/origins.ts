@@ -17,7 +17,7 @@ import {
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { workedAgain, type CauseTraits } from './cause-traits.ts'
+import { workedAgain, type CauseTraits } from '../../wording/cause-traits.ts'
 import { unstableServers, type UnstableServer } from '../../engine/tracking/faults/unstable.ts'
 import { wallOf } from '../../model/time/instant.ts'
 

@@ -16,7 +16,7 @@ import {
 import { brokers, capitalize, count, list, records, truncate } from '../../model/text/text.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { causeKinds, type IncidentCause } from './cause-kinds.ts'
-import type { ConsequenceKind } from './cause-traits.ts'
+import type { ConsequenceKind } from '../../wording/cause-traits.ts'
 import { extentOf, extentText, peakText } from './extent.ts'
 import { maxNameLength, outcomeOf, wholeShare } from './outcome.ts'
 import { hostFailedWithinMs, lengthOf, type Period, type ImpactRun } from './record.ts'

@@ -5,7 +5,7 @@
 import type { SourceStatus } from '../../model/source-status.ts'
 import type { State } from '../../engine/store.ts'
 import { adviceWithCautions } from '../advice/full-advice.ts'
-import { textOf } from '../advice/sentences.ts'
+import { textOf } from '../../wording/sentences.ts'
 import { missingAclTexts, addressAdvice, reportedProblems } from '../advice/setup-text.ts'
 import type { HiddenResources } from '../../engine/subjects/brokers/access.ts'
 import { nextSteps } from '../advice/next-steps.ts'

@@ -24,7 +24,6 @@ import {
   whyMinIsrIsUnread,
 } from '../../engine/questions/what-if/freshness.ts'
 import { nextSteps } from '../advice/next-steps.ts'
-import { idsOf, type Step } from '../advice/recovery.ts'
 import { degradedAdvice, stopsBroker } from '../advice/replication-faults.ts'
 import { hasOfflineReplicas, noEffects, without, type StopEffects } from '../../engine/questions/what-if/without.ts'
 import { withNewConnections } from '../../engine/questions/what-if/new-connections.ts'
@@ -68,6 +67,7 @@ import { problemsOfMigration } from '../../engine/questions/migration/problems.t
 import { brokersThatMayFill, brokersWithoutTrend } from '../../engine/questions/brokers/free-space.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 export interface Premise extends PremiseResult {
   readonly name: PremiseName

@@ -1,6 +1,6 @@
 /** The sentences of may-stop during a migration to KRaft. */
 import { migrationClause, migrationLines } from '../advice/migration-steps.ts'
-import { textOf } from '../advice/sentences.ts'
+import { textOf } from '../../wording/sentences.ts'
 import { migrationFlag } from '../../model/facts/migration.ts'
 import type { Stop } from '../../model/records/turns.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'

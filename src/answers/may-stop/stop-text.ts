@@ -33,7 +33,6 @@ import {
   durationText,
   withoutControlCharacters,
 } from '../../model/text/text.ts'
-import { hostsText } from '../advice/host-steps.ts'
 import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { State } from '../../engine/store.ts'
 import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'
@@ -55,6 +54,7 @@ import { recurringStallsOf, unstableServers } from '../../engine/tracking/faults
 import { recurringStallsClause } from '../incidents/episode-text.ts'
 import { unstableClause } from '../advice/unstable-steps.ts'
 import { stillFiringClause } from '../advice/still-firing.ts'
+import { hostsText } from '../../wording/step-words.ts'
 
 export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   servers: 'each broker answers, is known to be down, or may stop either way',

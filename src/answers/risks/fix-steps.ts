@@ -2,8 +2,8 @@
  * Turns the risks into one list of steps with exact commands, in an order that is safe: reassign, verify, raise min
  * ISR, and only then restart brokers. During a fault the only step is to wait.
  */
-import { renewalSentences } from '../advice/certificate-text.ts'
-import { isPrintable, onlyIf, throttleRate, toolsFor, type KafkaTools } from '../advice/commands.ts'
+import { renewalSentences } from '../../wording/certificate-text.ts'
+import { isPrintable, onlyIf, throttleRate, toolsFor, type KafkaTools } from '../../wording/commands.ts'
 import { planCost, planCostText, type PlanCost } from './plan-cost.ts'
 import { risksOf } from '../../engine/questions/risks/risks.ts'
 import { riskText } from './risk-text.ts'
@@ -32,7 +32,7 @@ import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import { certificateRisk } from '../../engine/questions/servers/certificates.ts'
 import { changeBlockerText, reassignmentBlockerTexts } from './change-blocker-text.ts'
 import { misconfiguredTopics } from '../../engine/questions/groups/internal-topics.ts'
-import { lowerMinIsrCommands, propertiesAdvice } from './internal-topic-text.ts'
+import { lowerMinIsrCommands, propertiesAdvice } from '../../wording/internal-topic-text.ts'
 import { leftoversOf } from './leftovers.ts'
 import { areReplicasCopies, type Service } from '../../model/facts/service.ts'
 

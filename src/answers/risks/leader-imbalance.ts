@@ -1,7 +1,7 @@
 /**
  * The note on a broker that leads far more than its share of partitions, with the command that rebalances the leaders.
  */
-import { toolsFor } from '../advice/commands.ts'
+import { toolsFor } from '../../wording/commands.ts'
 import type { State } from '../../engine/store.ts'
 import { riskDetail } from '../../engine/questions/risks/risks.ts'
 import { imbalanceText, rebalancesByItself } from './risk-text.ts'

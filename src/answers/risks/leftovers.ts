@@ -3,7 +3,7 @@ import type { ThrottleKeys } from '../../engine/subjects/partitions/throttles.ts
 import type { RiskDetail, RiskKind } from '../../engine/questions/risks/kinds.ts'
 import { riskDetail } from '../../engine/questions/risks/risks.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { isPrintable, type KafkaTools } from '../advice/commands.ts'
+import { isPrintable, type KafkaTools } from '../../wording/commands.ts'
 import { riskText, type RiskText } from './risk-text.ts'
 
 export interface Leftover extends RiskText {

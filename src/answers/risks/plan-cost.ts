@@ -1,7 +1,7 @@
 /** How much a reassignment plan copies, and how long that takes at its throttle. */
 import { bytesText, count, durationText } from '../../model/text/text.ts'
 import { findRow, topicsByName, type Partitions } from '../../model/facts/topology.ts'
-import { throttleRate } from '../advice/commands.ts'
+import { throttleRate } from '../../wording/commands.ts'
 import type { Move } from './replica-placement.ts'
 
 /** `bytes` and `seconds` leave out the partitions of unknown size, and what producers write meanwhile. */

@@ -3,13 +3,13 @@
  * fix-steps.ts.
  */
 import { safeReplicationFactor } from '../../model/facts/configs.ts'
-import { certificateProblemText, renewalSentences } from '../advice/certificate-text.ts'
+import { certificateProblemText, renewalSentences } from '../../wording/certificate-text.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import { brokers, capitalize, count, list, truncate } from '../../model/text/text.ts'
 import type { RiskDetail, RiskKind } from '../../engine/questions/risks/kinds.ts'
 import type { LeaderImbalance } from '../../engine/questions/risks/leader-imbalance.ts'
 import type { Risk } from '../../engine/questions/risks/risks.ts'
-import { unusableReason, unusableTitle } from './internal-topic-text.ts'
+import { unusableReason, unusableTitle } from '../../wording/internal-topic-text.ts'
 
 export interface RiskText {
   readonly title: string

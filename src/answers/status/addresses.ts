@@ -16,10 +16,10 @@ import type { WrongChroot } from '../../model/facts/znodes.ts'
 import type { AccessCause, NoAccess, ReportedBrokers } from '../../engine/tracking/faults/no-access.ts'
 import type { WrongQuorumAddress } from '../../engine/tracking/faults/setup.ts'
 import type { Situation } from '../../engine/situation.ts'
-import type { Wording } from './finding.ts'
 import { localLimitAdvice } from './local-limit.ts'
 import { failureText } from './servers.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 /** The advice for a listener that accepts connections and sends nothing. It names only the options that are not set. */
 function closedListenerAdvice(option: OptionName, files: ClientFiles | undefined): string {

@@ -1,6 +1,6 @@
 /** The wording of faults of the canary itself: its setup, brokers that it does not cover, and lost records. */
-import { code } from '../advice/sentences.ts'
-import type { KafkaTools } from '../advice/commands.ts'
+import { code, type Wording } from '../../wording/sentences.ts'
+import type { KafkaTools } from '../../wording/commands.ts'
 import {
   assignReplicas,
   canaryReplicationFactor,
@@ -9,7 +9,6 @@ import {
 } from '../../model/facts/canary-topic.ts'
 import { brokers, capitalize, list, records, timeOfDay, truncate } from '../../model/text/text.ts'
 import type { CanarySetupProblem, Uncovered } from '../../engine/tracking/faults/setup.ts'
-import type { Wording } from './finding.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 import { aclCaution } from '../../model/text/acl-advice.ts'
 

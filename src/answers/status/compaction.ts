@@ -3,7 +3,7 @@ import { growthOf, type CompactionStop } from '../../engine/tracking/faults/comp
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import { transactionTopic } from '../../model/facts/transactions.ts'
 import { brokers, bytesText, count, durationText, truncate } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 /** One finding for all stops. The worst is described, and the others are counted. */
 export function compactionText([worst, ...others]: readonly CompactionStop[]): readonly Wording[] {

@@ -1,13 +1,12 @@
 /** The wording for consumer groups and transactions that are stalled, and for coordinators that are loading. */
-import { code } from '../advice/sentences.ts'
-import type { KafkaTools } from '../advice/commands.ts'
+import { code, type Wording } from '../../wording/sentences.ts'
+import type { KafkaTools } from '../../wording/commands.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { brokers, count, nameText, truncate } from '../../model/text/text.ts'
 import type { BlockedPartition } from '../../model/facts/transactions.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.ts'
-import type { Wording } from './finding.ts'
 
 export function stalledGroupTexts(all: readonly StalledGroup[]): readonly Wording[] {
   return [...Map.groupBy(all, ({ cause }) => cause)].map(([cause, groups]) => stalledGroups(cause, groups))

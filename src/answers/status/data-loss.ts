@@ -7,8 +7,8 @@ import type {
   UncleanElection,
 } from '../../model/records/data-loss.ts'
 import { count, list, ranges, records, truncate, thousands } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 const maxTopicLength = 60
 

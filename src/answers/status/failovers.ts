@@ -17,11 +17,11 @@ import { withoutUnconfirmedImpact } from '../../engine/tracking/failovers/failov
 import { repeatWithinMs } from '../../engine/subjects/episodes/recurrence.ts'
 import type { FailureRun } from '../../engine/subjects/episodes/failure-runs.ts'
 import type { ServerFailureCause, FailedServer, Failover } from '../../engine/records/failovers.ts'
-import type { Wording } from './finding.ts'
 import { cannotStart, outageOf } from '../../engine/questions/servers/exits.ts'
 import { isDisprovedByStart } from '../../engine/subjects/brokers/exit-causes.ts'
 import { failureCause } from '../advice/lifecycle-text.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 /**
  * One failover in the public JSON. Times are ISO 8601. A time is absent if the event has not happened or was not seen.

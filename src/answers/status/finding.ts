@@ -3,10 +3,11 @@
  */
 
 import type { Problem } from '../advice/next-steps.ts'
-import type { Step } from '../advice/recovery.ts'
 import { forecastKinds } from '../../engine/tracking/faults/forecasts.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
 import { severities, type Severity } from '../../engine/records/faults.ts'
+import type { Step } from '../../wording/step.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 export interface Finding {
   readonly severity: Severity
@@ -33,14 +34,6 @@ export interface TypedFinding extends Finding, Pick<Wording, 'whileServing'> {
   readonly rest?: string
   /** Set if `advice` consists of the sentences for these steps, followed by their caution (what not to do). */
   readonly steps?: readonly Step[]
-}
-
-/** The sentences for faults of one kind. The table of faults has their severity and runbook. */
-export interface Wording {
-  readonly text: string
-  readonly advice?: string
-  /** Replaces `text` if no finding is critical or unknown. */
-  readonly whileServing?: string
 }
 
 export function publicFinding({ severity, text, advice, runbook }: TypedFinding): Finding {

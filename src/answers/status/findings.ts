@@ -3,7 +3,6 @@ import { unconfirmedBrokers } from '../../engine/questions/brokers/unconfirmed.t
 import { slowClause } from '../advice/replication-clauses.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import { problemsOf, type ProblemKind } from '../advice/next-steps.ts'
-import { idsOf, type Step } from '../advice/recovery.ts'
 import { adviceOf } from '../advice/step-text.ts'
 import type { State } from '../../engine/store.ts'
 import { faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
@@ -18,6 +17,7 @@ import { findingOf } from './problem-text.ts'
 import { remarksOf } from './remarks.ts'
 import { unlistedZookeeperNotes } from './unlisted-zookeeper.ts'
 import { servingText } from '../advice/replication-clauses.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 const maxFindings = 20
 

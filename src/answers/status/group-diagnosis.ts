@@ -1,5 +1,5 @@
 /** Words the diagnosis of a consumer group: its evidence, and the step that can help. */
-import { isPrintable, tool } from '../advice/commands.ts'
+import { isPrintable, tool } from '../../wording/commands.ts'
 import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { membersOf, readsTopics, type Member } from '../../model/facts/groups.ts'
 import { shellWord } from '../../model/text/shell.ts'

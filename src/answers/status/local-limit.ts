@@ -1,6 +1,6 @@
 /** The sentences for an exporter that has run out of file descriptors, local ports or memory for sockets. */
 import { capitalize } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 export const localLimitAdvice =
   "Raise that limit on the exporter's host: for open files, LimitNOFILE or ulimit -n. The exporter needs about three descriptors for each broker."

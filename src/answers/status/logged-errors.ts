@@ -5,10 +5,10 @@ import type { Situation } from '../../engine/situation.ts'
 import { hasMessage } from '../../engine/subjects/brokers/exit-quotes.ts'
 import { quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
 import { capitalize, count, timeOfDay, truncate } from '../../model/text/text.ts'
-import { idsOf, type Step } from '../advice/recovery.ts'
 import type { TypedFinding } from './finding.ts'
 import type { LoggedErrorStatus } from './status-json.ts'
 import { repeatedErrorQuote } from '../../engine/subjects/repeated-errors.ts'
+import { idsOf, type Step } from '../../wording/step.ts'
 
 /**
  * The findings for the logged errors that no other finding quotes. `others` are the findings that come before these. If

@@ -1,7 +1,7 @@
 /** The advice of each notice on a managed service, where the user cannot act on a server. */
-import { providerAdvice } from '../advice/managed-steps.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import { resendAdvice } from './data-loss.ts'
+import { providerAdvice } from '../../wording/sentences.ts'
 
 const addressAdvice =
   "Use the bootstrap address from the provider's console, and check that DNS, firewalls and private endpoints lead to each broker."

@@ -4,7 +4,7 @@ import { brokerVersions, unfinalizedUpgrade, type Unfinalized } from '../../engi
 import type { State } from '../../engine/store.ts'
 import { naturalOrder } from '../../model/text/natural-order.ts'
 import { brokers, bytesText, capitalize, count, durationText } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 export interface VersionStatus {
   readonly version: string

@@ -1,7 +1,7 @@
 /** The sentences for a response that was so large that the exporter has stopped asking for it. */
 import type { OversizedBrokers } from '../../engine/questions/oversized-responses.ts'
 import { brokers, bytesText } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 const sentences: Readonly<Record<OversizedBrokers['lists'], Readonly<Record<'what' | 'unknown' | 'advice', string>>>> =
   {

@@ -1,7 +1,7 @@
 /** The sentences for a flood of producer ids. */
 import type { ProducerIdFlood } from '../../engine/tracking/faults/producer-ids.ts'
 import { fullList, thousands } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 export function producerIdFloodText({ perSecond, crowded }: ProducerIdFlood): Wording {
   const claim =

@@ -6,7 +6,7 @@ import { brokersBehind } from '../../engine/tracking/faults/unstable.ts'
 import { brokers, capitalize } from '../../model/text/text.ts'
 import { stillFiringClause } from '../advice/still-firing.ts'
 import { recurringStallsClause } from '../incidents/episode-text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 export function recoveredText(alerts: readonly FiringAlert[]): Wording {
   const clause = stillFiringClause(alerts)

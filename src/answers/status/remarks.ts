@@ -1,5 +1,5 @@
 /** Notes on things that are no fault, but good to know: reassignments, strict settings, the worst failure, missing ACLs. */
-import { code } from '../advice/sentences.ts'
+import { code, type Wording } from '../../wording/sentences.ts'
 import { missingAclTexts } from '../advice/setup-text.ts'
 import { brokers, capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
@@ -10,9 +10,9 @@ import {
   strictTopics,
 } from '../../engine/questions/risks/details.ts'
 import { worstFailures } from '../../engine/questions/what-if/worst-failures.ts'
-import type { TypedFinding, Wording } from './finding.ts'
+import type { TypedFinding } from './finding.ts'
 import { imbalanceNoteOf } from '../risks/leader-imbalance.ts'
-import { toolsFor } from '../advice/commands.ts'
+import { toolsFor } from '../../wording/commands.ts'
 import { leftoversOf } from '../risks/leftovers.ts'
 import { areRegistrationsHidden } from '../../engine/questions/risks/leftovers.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'

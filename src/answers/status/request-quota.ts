@@ -1,6 +1,6 @@
 /** The sentences for an exhausted request quota. */
 import { brokers } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 export function requestQuotaText(ids: readonly number[]): Required<Pick<Wording, 'text' | 'advice'>> {
   return {

@@ -2,7 +2,7 @@
 import type { TopicSilence } from '../../engine/questions/topics/silence.ts'
 import { elapsedText } from '../../model/text/elapsed.ts'
 import { atLeastText, count, list } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 export const silentTopicAdvice = 'Check that the producers run, and look for errors in their logs.'
 

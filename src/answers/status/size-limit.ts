@@ -4,8 +4,8 @@
 import type { State } from '../../engine/store.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
 import { maxTimelyPartitions } from '../../engine/tracking/faults/unknowns.ts'
-import type { Wording } from './finding.ts'
 import { aclCaution } from '../../model/text/acl-advice.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 const advice = `Give the exporter a full CPU core, or hide topics from its principal with ACLs. ${aclCaution} Before you act on a partition's state, confirm it with kafka-topics.sh --describe.`
 

@@ -2,7 +2,6 @@
  * The JSON of `/api/v1/status`. This is a public contract: keys may be added, but never renamed or removed. Values that
  * are not known are absent, and times are ISO 8601 in UTC. docs/reference/api.md describes each key.
  */
-import type { Action, StepReason } from '../advice/recovery.ts'
 import type { DiagnosisKind } from '../../engine/subjects/groups/diagnosis.ts'
 import type { PartitionCounts } from '../../engine/questions/partitions/counts.ts'
 import type { QuotedError } from '../../engine/questions/servers/logged-errors.ts'
@@ -17,6 +16,7 @@ import type { RestartingPod } from './restarting-pods.ts'
 import type { TurnStatus } from './turns.ts'
 import type { ServiceName } from '../../model/facts/service.ts'
 import type { MigrationStatus } from './migration.ts'
+import type { Action, StepReason } from '../../wording/step.ts'
 
 export interface Status {
   readonly level: 'ok' | 'warning' | 'critical' | 'unknown'

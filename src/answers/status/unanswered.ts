@@ -5,10 +5,9 @@ import type { Situation } from '../../engine/situation.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { unwatchedGroups } from '../../engine/questions/groups/unwatched.ts'
-import { providerAdvice } from '../advice/managed-steps.ts'
 import { noRestartWithoutQuorum } from '../advice/shared-cautions.ts'
-import type { Wording } from './finding.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
+import { providerAdvice, type Wording } from '../../wording/sentences.ts'
 
 const subjects: Readonly<Record<RequestSubject, string>> = {
   topics: 'topic metadata',

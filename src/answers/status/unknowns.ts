@@ -13,12 +13,12 @@ import type { LastOutage, SomePartitions, UnprovenQuorum } from '../../engine/tr
 import { isMetadataUnanswered } from '../../engine/questions/pending-metadata.ts'
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { requestQuotaText } from './request-quota.ts'
-import type { Wording } from './finding.ts'
 import { unansweredMetadataAdvice, unwatchedText } from './unanswered.ts'
 import { subjectOf } from './partitions.ts'
 import { withSizeAsCause } from './size-limit.ts'
 import { listingAdvice } from './unlisted-zookeeper.ts'
 import type { DisputedFact, UnresponsiveController } from '../../engine/tracking/faults/metadata.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 const lastSeen: Readonly<Record<LastOutage, string>> = {
   cluster_unreachable: 'no broker answered',

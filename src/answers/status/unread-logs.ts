@@ -3,7 +3,7 @@ import type { UnreadOrigin } from '../../engine/tracking/faults/unread-logs.ts'
 import { podsOrigin } from '../../model/facts/logs.ts'
 import { serverListText, type ServerName } from '../../model/records/turns.ts'
 import { capitalize, count } from '../../model/text/text.ts'
-import type { Wording } from './finding.ts'
+import type { Wording } from '../../wording/sentences.ts'
 
 /** ` (broker 2)`, because an address often does not show which server runs there. */
 export const serversNote = (servers: readonly ServerName[]): string =>

@@ -5,7 +5,7 @@
 import { fullList } from '../../model/text/text.ts'
 import { missingWordsOf } from '../../engine/questions/quorum/whitelist.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { code } from '../advice/sentences.ts'
+import { code } from '../../wording/sentences.ts'
 
 /** What each four-letter word reports beyond `srvr`. */
 const facts: Readonly<Record<string, string>> = {

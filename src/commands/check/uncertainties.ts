@@ -19,10 +19,10 @@ import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { episodesOf } from '../../engine/questions/servers/unstable.ts'
 import { factsText, refusedText } from './fact-text.ts'
 import { awaitsProofOfLife, seemsHung, type CheckObservation } from './observe.ts'
-import { providerAdvice } from '../../answers/advice/managed-steps.ts'
-import { idsOf } from '../../answers/advice/recovery.ts'
 import { slowClause } from '../../answers/advice/replication-clauses.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
+import { idsOf } from '../../wording/step.ts'
+import { providerAdvice } from '../../wording/sentences.ts'
 
 const longerTimeout = 'a longer --timeout, such as --timeout=5m'
 

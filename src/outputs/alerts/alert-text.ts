@@ -1,11 +1,11 @@
 /** What one alert says about its own subject: the problem, and any advice that the cluster's next steps do not give. */
 import { nextSteps, problemsOf, type Problem } from '../../answers/advice/next-steps.ts'
-import { idsOf, isRecovery } from '../../answers/advice/recovery.ts'
+import { isRecovery } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import { labelWords, type Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { capitalize } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import type { TypedFinding, Wording } from '../../answers/status/finding.ts'
+import type { TypedFinding } from '../../answers/status/finding.ts'
 import { headlineOf } from '../../answers/status/findings.ts'
 import { unansweredMetadataAdvice } from '../../answers/status/unanswered.ts'
 import { isMetadataUnanswered } from '../../engine/questions/pending-metadata.ts'
@@ -16,13 +16,13 @@ import { topicsWithLostCopies } from '../../engine/questions/data-loss/lost-copi
 import { alertRules, type AlertName, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
 import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
-import { providerAdvice } from '../../answers/advice/managed-steps.ts'
 import { withExtent } from './extent-text.ts'
 import { groupTextOf, hazardAdvice } from './group-text.ts'
 import { withEachCautionOnce } from '../../answers/advice/shared-cautions.ts'
 import { cautionsOfAlert, cautionsOfAlerts } from '../../answers/advice/alert-cautions.ts'
 import { cautionsBeside, hasClusterAdvice } from '../../answers/advice/full-advice.ts'
-import { textOf, type Caution } from '../../answers/advice/sentences.ts'
+import { textOf, type Caution, providerAdvice, type Wording } from '../../wording/sentences.ts'
+import { idsOf } from '../../wording/step.ts'
 
 export interface AlertText {
   /** The problem, complete on its own. */

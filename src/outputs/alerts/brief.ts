@@ -2,7 +2,7 @@
 import { cautionsOfAlert, cautionsOfAlerts } from '../../answers/advice/alert-cautions.ts'
 import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { downBrokerIds } from '../../answers/advice/recovery.ts'
-import { textOf, withoutReason, type Caution } from '../../answers/advice/sentences.ts'
+import { textOf, withoutReason, type Caution } from '../../wording/sentences.ts'
 import type { Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { truncateQuoting } from '../../model/text/quote.ts'

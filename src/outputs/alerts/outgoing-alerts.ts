@@ -3,7 +3,7 @@
  * only its own subject. The status headline and the next steps appear once per message.
  */
 import { cautionsOfAlert } from '../../answers/advice/alert-cautions.ts'
-import { textOf } from '../../answers/advice/sentences.ts'
+import { textOf } from '../../wording/sentences.ts'
 import { briefAdviceOf, cautionsBeside } from '../../answers/advice/full-advice.ts'
 import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'

@@ -4,7 +4,6 @@
  */
 import { loggedErrorText } from '../../answers/advice/exit-text.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
-import type { Step, StepReason } from '../../answers/advice/recovery.ts'
 import type { State } from '../../engine/store.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { alertingKinds, alertRules, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
@@ -13,6 +12,7 @@ import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { isFixedByNextSteps } from './alert-text.ts'
 import { chatSafe } from './chat-safe.ts'
 import { repeatedErrorOfStep } from '../../answers/advice/repeated-error-text.ts'
+import type { Step, StepReason } from '../../wording/step.ts'
 
 export interface StepQuote {
   /** The sentence of the step. */

@@ -3,7 +3,7 @@ import { aggregation, gauge, maxSeries, scalarGauge, series } from './family.ts'
 import { cautionsBeside } from '../../answers/advice/full-advice.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import { sessionWaitBefore } from '../../answers/advice/recovery.ts'
-import type { CautionScope } from '../../answers/advice/sentences.ts'
+import type { CautionScope } from '../../wording/sentences.ts'
 
 export const nextStepFamily = gauge(
   'kafka_ha_next_step',

@@ -13,7 +13,7 @@ import { datesIn, maxDayEntries, maxDays } from '../../answers/incidents/calenda
 import { dayMs } from '../../model/time/days.ts'
 import { shared, withEntry, type TopicDay, type TopicDays } from '../../answers/incidents/topic-days.ts'
 import type { Section } from './file.ts'
-import { maxTime } from './schemas.ts'
+import { maxTime } from '../../model/helpers/schemas.ts'
 
 /** The file is written and read row by row, so no row may be long. */
 const maxNamesInRow = 1_000

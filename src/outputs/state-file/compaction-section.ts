@@ -4,7 +4,7 @@ import { maxFailures, noCompactionHistory } from '../../engine/subjects/compacti
 import { maxOversized, type Oversized } from '../../engine/subjects/compaction/oversized.ts'
 import type { Store } from '../../engine/store.ts'
 import type { Section } from './file.ts'
-import { amount, objectOf } from './schemas.ts'
+import { amount, objectOf } from '../../model/helpers/schemas.ts'
 
 const ofPartition = { topic: z.string(), partition: z.int() }
 

@@ -15,8 +15,8 @@ import type { StoredEnds } from '../../engine/subjects/data-loss/truncation.ts'
 import { noEpoch, noWatermarks, type WatermarksDraft } from '../../engine/subjects/data-loss/watermarks.ts'
 import type { RowReader } from './file-reader.ts'
 import type { Section, StateFile } from './file.ts'
-import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
 import type { State, Store } from '../../engine/store.ts'
+import { decodeTopicId, encodeTopicId, savedTime } from '../../model/helpers/schemas.ts'
 
 /**
  * While a partition is under-replicated or has an unreachable ISR member, the high watermarks are saved at this

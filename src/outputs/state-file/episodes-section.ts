@@ -11,7 +11,8 @@ import { quietMinuteMs } from '../../engine/tracking/episodes/interruptions.ts'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import { wallOf } from '../../model/time/instant.ts'
 import type { Section } from './file.ts'
-import { monoAfterRestart, objectOf, savedTime } from './schemas.ts'
+import { monoAfterRestart } from './schemas.ts'
+import { objectOf, savedTime } from '../../model/helpers/schemas.ts'
 
 const episode = objectOf<ServerEpisode>({
   from: savedTime,

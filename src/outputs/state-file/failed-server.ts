@@ -4,8 +4,9 @@ import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
 import { confirmations, serverFailureCauses, type FailedServer } from '../../engine/records/failovers.ts'
 import type { ServerFailure } from '../../answers/incidents/record.ts'
-import { amount, objectOf, savedExitCause, savedTime as time, type Shape } from './schemas.ts'
+import { savedExitCause } from './schemas.ts'
 import { isObject } from './unknown-fields.ts'
+import { amount, objectOf, savedTime as time, type Shape } from '../../model/helpers/schemas.ts'
 
 const flag = z.boolean().optional()
 

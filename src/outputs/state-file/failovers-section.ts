@@ -4,7 +4,7 @@
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { Section } from './file.ts'
-import { amount, monoAfterRestart, objectOf, savedTime as time } from './schemas.ts'
+import { monoAfterRestart } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
 import {
   allUnresponsiveOutcomes,
@@ -17,6 +17,7 @@ import { failureRunsOf } from '../../engine/questions/servers/unstable.ts'
 import { failuresOf, type FailureRun } from '../../engine/subjects/episodes/failure-runs.ts'
 import { lifecycleKey } from '../../engine/subjects/server-lifecycle/lifecycle.ts'
 import { savedMember } from './failed-server.ts'
+import { amount, objectOf, savedTime as time } from '../../model/helpers/schemas.ts'
 
 const record = objectOf<Failover>({
   from: time,

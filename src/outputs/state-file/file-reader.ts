@@ -11,9 +11,9 @@ import { decoderFor } from '../../model/text/decode.ts'
 import { getHeapStatistics } from 'node:v8'
 import * as z from 'zod'
 import { JsonError, JsonSplitter, parseJson, type Piece } from './json-pieces.ts'
-import { savedTime } from './schemas.ts'
 import { ignoreMissing } from '../../collect/logs/follow/disk.ts'
 import { deadline } from '../../collect/net/deadline.ts'
+import { savedTime } from '../../model/helpers/schemas.ts'
 
 export const stateVersion = 1
 

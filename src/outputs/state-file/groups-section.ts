@@ -19,8 +19,8 @@ import { pausedMs } from '../../engine/subjects/groups/times.ts'
 import { maxUncommitted, type TopicUsage } from '../../engine/subjects/groups/topic-usage.ts'
 import type { GroupUsage, GroupUsages } from '../../engine/subjects/groups/usage.ts'
 import type { Section } from './file.ts'
-import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
 import type { State, Store } from '../../engine/store.ts'
+import { decodeTopicId, encodeTopicId, savedTime } from '../../model/helpers/schemas.ts'
 
 /**
  * The maximum number of partitions whose commit history is saved, which takes about 1.5 MB. Partitions that keep up and

@@ -37,8 +37,8 @@ import { maxIncidentRecords } from '../../model/records/incident-ids.ts'
 import type { StoredRow } from '../../answers/incidents/timeline.ts'
 import type { Section } from './file.ts'
 import { savedFailure } from './failed-server.ts'
-import { amount, objectOf, savedTime as time } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
+import { amount, objectOf, savedTime as time } from '../../model/helpers/schemas.ts'
 
 /** The running totals are saved this often, which bounds the gap that a crash of the exporter leaves in an incident. */
 const impactWriteIntervalMs = 5_000

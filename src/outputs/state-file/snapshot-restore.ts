@@ -13,7 +13,7 @@ import { times, type ClockStep } from '../../model/time/time-shift.ts'
 import { noLeader, type Topology } from '../../model/facts/topology.ts'
 import { plainKafka } from '../../model/facts/service.ts'
 import { products } from '../../model/facts/configs.ts'
-import { savedExitCause, savedTime } from './schemas.ts'
+import { savedExitCause } from './schemas.ts'
 import type { TopicRows } from './snapshot-topics.ts'
 import type { Snapshot, State } from '../../engine/store.ts'
 import { isPortClosed, type BrokerVerdict } from '../../engine/subjects/brokers/brokers.ts'
@@ -25,6 +25,7 @@ import { uncleanTopicsOf } from '../../engine/subjects/data-loss/unclean-topics.
 import { nextZookeeper } from '../../engine/subjects/quorum/zookeeper.ts'
 import { restoredRecognition } from '../../engine/subjects/service/recognition.ts'
 import type { ConditionName, ConditionState } from '../../engine/records/faults.ts'
+import { savedTime } from '../../model/helpers/schemas.ts'
 
 /**
  * The snapshot is discarded if the exporter was down for longer than this. Running brokers may have changed the ISRs

@@ -7,7 +7,7 @@ import type { IntLists } from '../../model/helpers/int-lists.ts'
 import type { Layout } from '../../model/facts/topology.ts'
 import type { Raised } from '../../engine/subjects/partitions/min-isr.ts'
 import type { RowReader } from './file-reader.ts'
-import { decodeTopicId, maxTime } from './schemas.ts'
+import { decodeTopicId, maxTime } from '../../model/helpers/schemas.ts'
 
 /** A plain check instead of a zod array, for speed: a large cluster has a million of these values. */
 const areNumbers = (value: unknown): boolean => Array.isArray(value) && value.every((item) => typeof item === 'number')

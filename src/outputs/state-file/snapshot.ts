@@ -8,12 +8,12 @@ import type { Clock } from '../../model/time/instant.ts'
 import { listOf, type IntLists } from '../../model/helpers/int-lists.ts'
 import { plainKafka } from '../../model/facts/service.ts'
 import type { Section } from './file.ts'
-import { encodeTopicId } from './schemas.ts'
 import { restoreSnapshot } from './snapshot-restore.ts'
 import { TopicRows } from './snapshot-topics.ts'
 import type { State, Store } from '../../engine/store.ts'
 import { lastLogDirs } from '../../engine/subjects/brokers/disks.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
+import { encodeTopicId } from '../../model/helpers/schemas.ts'
 
 export function outageSection(store: Store, clock: Clock): Section {
   return {

@@ -4,7 +4,7 @@ import { emptyActivity, type TopicActivity } from '../../engine/subjects/topics/
 import type { Store } from '../../engine/store.ts'
 import { wallOf, type Clock, type Instant } from '../../model/time/instant.ts'
 import type { Section } from './file.ts'
-import { amount, decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
+import { amount, decodeTopicId, encodeTopicId, savedTime } from '../../model/helpers/schemas.ts'
 
 /** The topic's name and id, the sum of its high watermarks and when that was read, its last record, and its silence. */
 const row = z.tuple([z.string(), z.string().nullable(), amount, savedTime, savedTime.nullable(), amount])

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { cautionsOfAlert, fixedCautionOf } from '../../../src/answers/advice/alert-cautions.ts'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { reasons } from '../../../src/answers/advice/reasons.ts'
-import { brokerStep, recoverBrokers } from '../../../src/answers/advice/recovery.ts'
-import { caution, textOf } from '../../../src/answers/advice/sentences.ts'
+import { recoverBrokers } from '../../../src/answers/advice/recovery.ts'
+import { caution, textOf } from '../../../src/wording/sentences.ts'
 import { keepDisks, withEachCautionOnce } from '../../../src/answers/advice/shared-cautions.ts'
 import { adviceOf, sentencesOf } from '../../../src/answers/advice/step-text.ts'
 import { nextAlerts } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
@@ -15,6 +15,7 @@ import { scenes } from '../../../testbed/scenes/scenes.ts'
 import { cautionFlaws } from '../../support/cautions.ts'
 import { withJudgement } from '../../support/judgement.ts'
 import { allDown, onlyAnswering, rf3, running } from '../../support/outages.ts'
+import { brokerStep } from '../../../src/wording/step.ts'
 
 const noWaits = new Map(alertNames.map((name) => [name, 0]))
 const textsOf = (state: State) => nextAlerts([], state, state.at, noWaits).map((alert) => alertTextOf(alert, state))

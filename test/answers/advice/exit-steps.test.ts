@@ -1,6 +1,5 @@
 /** Tests the path from the lines that a server logged to the steps that bring the server back. */
 import { describe, expect, it } from 'vitest'
-import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import { crashLoopText } from '../../../src/answers/status/failovers.ts'
 import type { LogEvent } from '../../../src/model/facts/log-event.ts'
@@ -22,6 +21,7 @@ import { logsOf } from '../../../testbed/scenes/logs.ts'
 import type { TestStore } from '../../../testbed/scenes/state.ts'
 import { parseText } from '../../collect/logs/lines.ts'
 import { offlineDir, onlyAnswering, rf3, running, statusIn, stepsIn } from '../../support/outages.ts'
+import { brokerStep } from '../../../src/wording/step.ts'
 
 /** Parses each file's lines as if they were written just now. A line without a level belongs to a stack trace. */
 function logged(store: TestStore, files: Readonly<Record<string, string>>, agoMs = 0): TestStore {

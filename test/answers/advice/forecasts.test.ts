@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import { StartupEntries } from '../../../src/answers/journal/since-start.ts'
 import { entry } from '../../../src/answers/journal/kinds.ts'
-import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
 import { described, kraftQuorum, notLeader, replica } from '../../../testbed/scenes/coordinators.ts'
@@ -10,6 +9,7 @@ import { down, liveness, topology, up, type PartitionSpec } from '../../../testb
 import { kraft } from '../../../testbed/scenes/scenes.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { onlyAnswering, rf3, running, settingsOf, statusIn, stepsIn } from '../../support/outages.ts'
+import { brokerStep } from '../../../src/wording/step.ts'
 
 /** KRaft broker 1 has died, and Kafka still lists it. */
 function withDeadBroker(t: readonly PartitionSpec[], hasQuorum: boolean, settings = settingsOf({})): TestStore {

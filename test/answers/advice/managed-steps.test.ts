@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { forService, isForUser } from '../../../src/answers/advice/managed-steps.ts'
-import { brokerStep, type Action, type StepReason } from '../../../src/answers/advice/recovery.ts'
 import { reasons } from '../../../src/answers/advice/reasons.ts'
 import { adviceOf, sentencesOf } from '../../../src/answers/advice/step-text.ts'
 import { alertTextOf } from '../../../src/outputs/alerts/alert-text.ts'
@@ -16,6 +15,7 @@ import { alertRules } from '../../../src/engine/tracking/faults/alerts.ts'
 import { withSymptoms } from '../../support/degraded.ts'
 import { withJudgement } from '../../support/judgement.ts'
 import { healthy, leaderless, scenes } from '../../../testbed/scenes/scenes.ts'
+import { brokerStep, type Action, type StepReason } from '../../../src/wording/step.ts'
 
 const service = { ...plainKafka, ...serviceTraits.msk, name: 'msk' } as const
 const onMsk = (state: State): State => withJudgement(state, { service })

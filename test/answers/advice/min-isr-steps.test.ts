@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { nextSteps, problemsOf } from '../../../src/answers/advice/next-steps.ts'
-import { idsOf } from '../../../src/answers/advice/recovery.ts'
 import type { State } from '../../../src/engine/store.ts'
 import { findingOf } from '../../../src/answers/status/problem-text.ts'
 import { offlineDir, onlyAnswering, rf3, running } from '../../support/outages.ts'
+import { idsOf } from '../../../src/wording/step.ts'
 
 const outage = (minIsr: number) => onlyAnswering(running([rf3(1)], { minIsr }), [1, 2], [rf3(1, [1])])
 const stepsOf = (state: State) => nextSteps(state).map((step) => `${step.action} ${idsOf(step).join()}`)

@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { justifiedBy, withinEvidence } from '../../../src/answers/advice/evidence.ts'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { reasons, wordsOf } from '../../../src/answers/advice/reasons.ts'
-import { brokerStep, type Action, type StepReason } from '../../../src/answers/advice/recovery.ts'
-import { textOf } from '../../../src/answers/advice/sentences.ts'
+import { textOf } from '../../../src/wording/sentences.ts'
 import { runningText } from '../../../src/answers/advice/step-text.ts'
 import { messageText } from '../../../src/outputs/alerts/message-text.ts'
 import { statusSummaryOf } from '../../../src/outputs/alerts/outgoing-alerts.ts'
@@ -12,6 +11,7 @@ import { withSymptoms } from '../../support/degraded.ts'
 import { down, liveness, up } from '../../../testbed/scenes/facts.ts'
 import { withJudgement } from '../../support/judgement.ts'
 import { all, onlyAnswering, rf3, running } from '../../support/outages.ts'
+import { brokerStep, type Action, type StepReason } from '../../../src/wording/step.ts'
 
 const { state } = onlyAnswering(running([rf3(1)]), [1, 2], [rf3(1, [1, 2])])
 const actions: readonly Action[] = ['wait', 'start', 'restart', 'repair', 'check_settings', 'replace_controller']

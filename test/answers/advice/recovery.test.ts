@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
-import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import type { QuorumReplica } from '../../../src/model/facts/kraft.ts'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
@@ -10,6 +9,7 @@ import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { offlineDir, rf3, statusIn, stepsIn } from '../../support/outages.ts'
 import { kraft } from '../../../testbed/scenes/scenes.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
+import { brokerStep } from '../../../src/wording/step.ts'
 
 const two = [replica(3_001, 5_000, 0), replica(3_000, 5_000, 200)]
 const fetching = replica(3_002, 5_000, 100)

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
-import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import { roomSentences } from '../../../src/answers/advice/room-text.ts'
 import type { Tiering, TopicConfig } from '../../../src/model/facts/configs.ts'
 import type { TopicOnDisk } from '../../../src/model/facts/disks.ts'
 import { configs } from '../../../testbed/scenes/facts.ts'
 import { onlyAnswering, rf3, running, statusIn } from '../../support/outages.ts'
+import { brokerStep } from '../../../src/wording/step.ts'
 
 function filling(config: Partial<TopicConfig>, more: Partial<TopicOnDisk> = {}) {
   const here = { broker: 3, path: '/a', topic: 't', bytes: 900, ...more }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
-import { idsOf, isRecovery } from '../../../src/answers/advice/recovery.ts'
+import { isRecovery } from '../../../src/answers/advice/recovery.ts'
 import { down, liveness, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import {
   all,
@@ -13,6 +13,7 @@ import {
   storedInZookeeper,
 } from '../../support/outages.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
+import { idsOf } from '../../../src/wording/step.ts'
 
 const pair = (leader: number, replicas: readonly number[], isr = [leader]): PartitionSpec => ({ leader, replicas, isr })
 

@@ -1,7 +1,7 @@
 /** The steps that fix the risks: their order, their commands for each setup, and when there are none. */
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { KafkaTools, onlyIf } from '../../../src/answers/advice/commands.ts'
+import { KafkaTools, onlyIf } from '../../../src/wording/commands.ts'
 import type { ClientFiles } from '../../../src/model/settings/client-files.ts'
 import type { BrokerConfig } from '../../../src/model/facts/configs.ts'
 import type { Reassignments } from '../../../src/model/facts/topology.ts'

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
-import { KafkaTools, onlyIf } from '../../../src/answers/advice/commands.ts'
+import { KafkaTools, onlyIf } from '../../../src/wording/commands.ts'
 import { shellLines } from '../../../src/answers/risks/shell-lines.ts'
 
 const tools = new KafkaTools(undefined, ['[::1]:9092'])

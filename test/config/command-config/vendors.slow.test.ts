@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { afterAll, describe, expect, it } from 'vitest'
-import { tool } from '../../../src/answers/advice/commands.ts'
+import { tool } from '../../../src/wording/commands.ts'
 import { clientFilesOf } from '../../../src/config/command-config/java-tools.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { checkOutput } from '../../../src/config/redacted.ts'

@@ -1,7 +1,6 @@
 /** The rules for every notification, checked on outages of each kind, for each alert, and in each format. */
 import { describe, expect, it } from 'vitest'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
-import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { inAgreementWith } from '../../../src/answers/advice/step-guards.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import { messageText } from '../../../src/outputs/alerts/message-text.ts'
@@ -16,6 +15,7 @@ import { withSymptoms } from '../../support/degraded.ts'
 import { offlineDir, onlyAnswering, rf3, running } from '../../support/outages.ts'
 import { healthy, scenes } from '../../../testbed/scenes/scenes.ts'
 import { wordingOf } from '../../support/wording.ts'
+import { brokerStep } from '../../../src/wording/step.ts'
 
 const context = {
   labels: { kafka_cluster: 'pay' },

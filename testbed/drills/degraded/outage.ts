@@ -1,9 +1,9 @@
 /** The types of a drill in which one broker, the culprit, stays alive and does not work. `play.ts` runs it. */
-import type { Action } from '../../../src/answers/advice/recovery.ts'
 import type { StepStatus } from '../../../src/answers/status/status-json.ts'
 import type { StopAnswer } from '../../../src/answers/may-stop/answers.ts'
 import type { Cluster } from '../../types.ts'
 import type { RunningDrill } from '../scenario.ts'
+import type { Action } from '../../../src/wording/step.ts'
 
 export const TOPIC = 'orders'
 export const REPLICAS = 3

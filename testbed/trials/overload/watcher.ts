@@ -1,12 +1,12 @@
 /** Samples the exporter in the overload drill, and collects what no sample may say while every write is acknowledged. */
 import { appendFileSync } from 'node:fs'
-import type { Action } from '../../../src/answers/advice/recovery.ts'
 import type { Status } from '../../../src/answers/status/status-json.ts'
 import type { Exporter } from '../../exporter/exporter.ts'
 import { firingAlertsIn } from '../../exporter/firing-alerts.ts'
 import { waitUntil } from '../../helpers/wait.ts'
 import { parseExposition, seriesKey } from '../../drills/exposition.ts'
 import { IDLE_GROUP, PARTITIONS, READING_GROUP, TOPIC, type Clients } from './clients.ts'
+import type { Action } from '../../../src/wording/step.ts'
 
 /** A generous deadline that only ends a hang. */
 export const DEADLINE_MS = 150_000

@@ -1,9 +1,9 @@
 /** Each of three brokers leads one partition, and some advertise an address that is not their own. */
 import { expect, it } from 'vitest'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
-import { idsOf } from '../../../../src/answers/advice/recovery.ts'
 import { addressOf, configs, liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
+import { idsOf } from '../../../../src/wording/step.ts'
 
 const firstTwo = { 1: up({ brokerId: 1 }), 2: up({ brokerId: 2 }) }
 const all = { ...firstTwo, 3: up({ brokerId: 3 }) }

@@ -105,3 +105,16 @@ export function unsaid<Each extends Sentence>(
   for (const { text } of said) byText.delete(text)
   return [...byText.values()]
 }
+
+export const supportCase = 'If no maintenance or overload explains the fault, open a support case.'
+
+/** The advice for a finding without steps whose usual advice only the provider could follow. */
+export const providerAdvice = `Check the cluster in the provider's console. ${supportCase}`
+
+/** The sentences for faults of one kind. The table of faults has their severity and runbook. */
+export interface Wording {
+  readonly text: string
+  readonly advice?: string
+  /** Replaces `text` if no finding is critical or unknown. */
+  readonly whileServing?: string
+}

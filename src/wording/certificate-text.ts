@@ -1,11 +1,11 @@
 /** The sentences about TLS certificates: which one expires when, what that does to clients, and how to renew it. */
-import { validityText } from '../../model/facts/certificates.ts'
-import { brokers, capitalize, list, truncate } from '../../model/text/text.ts'
+import { validityText } from '../model/facts/certificates.ts'
+import { brokers, capitalize, list, truncate } from '../model/text/text.ts'
 import {
   certificatesOf,
   rejectedCertificates,
   type CertificateVerdict,
-} from '../../engine/questions/servers/certificates.ts'
+} from '../engine/questions/servers/certificates.ts'
 import { caution, type Caution } from './sentences.ts'
 import type { Words } from './step-words.ts'
 

@@ -1,9 +1,9 @@
 /** Says which clients cannot work because of an internal topic, and how to fix that. */
-import { code } from '../advice/sentences.ts'
-import { capitalize, count, fullList } from '../../model/text/text.ts'
-import type { UnusableTopic } from '../../engine/questions/groups/internal-topics.ts'
-import type { KafkaTools } from '../advice/commands.ts'
-import type { ServiceTraits } from '../../model/facts/service.ts'
+import { code } from './sentences.ts'
+import { capitalize, count, fullList } from '../model/text/text.ts'
+import type { UnusableTopic } from '../engine/questions/groups/internal-topics.ts'
+import type { KafkaTools } from './commands.ts'
+import type { ServiceTraits } from '../model/facts/service.ts'
 
 const featureNames = { groups: 'consumer groups', transactions: 'transactions', share_groups: 'share groups' }
 

@@ -1,9 +1,9 @@
 /** Writes command lines for Kafka's own tools, in the form that the tools of the cluster's Kafka version accept. */
-import { addressText } from '../../model/helpers/address.ts'
-import { shellWord } from '../../model/text/shell.ts'
-import { withoutControlCharacters } from '../../model/text/text.ts'
-import { zookeeperForTools } from '../../engine/questions/risks/fix-facts.ts'
-import type { Situation, Watched } from '../../engine/situation.ts'
+import { addressText } from '../model/helpers/address.ts'
+import { shellWord } from '../model/text/shell.ts'
+import { withoutControlCharacters } from '../model/text/text.ts'
+import { zookeeperForTools } from '../engine/questions/risks/fix-facts.ts'
+import type { Situation, Watched } from '../engine/situation.ts'
 
 /** The most bootstrap servers in a command. A client needs only one that responds. */
 const maxBootstrapServers = 3

@@ -1,9 +1,8 @@
 /** What a row of reasons.ts says about a step, and the phrases that all rows share. */
-import { brokers, bytesText, list, ranges } from '../../model/text/text.ts'
-import type { Situation } from '../../engine/situation.ts'
-import { hostsOf, hostsText } from './host-steps.ts'
-import type { Action, Step } from './recovery.ts'
+import { brokers, bytesText, list, ranges } from '../model/text/text.ts'
+import type { Situation } from '../engine/situation.ts'
 import type { Caution, AdviceLine } from './sentences.ts'
+import type { Action, Step } from './step.ts'
 
 interface StepParts {
   /** Replaces the row's `why` in a list of steps. Empty if the other parts already give the reason. */
@@ -125,4 +124,14 @@ export function registryName({ judgement: { mode, coordinator } }: Situation): s
 /** "the brokers", or the broker's name if the cluster has only one. */
 export function allBrokersText({ judgement }: Situation): string {
   return judgement.brokers.size === 1 ? brokers([...judgement.brokers.keys()]) : 'the brokers'
+}
+
+/** The hosts that a step brings back. Empty unless all of its targets are whole hosts. */
+export function hostsOf({ action, targets }: Step): readonly string[] {
+  const hosts = targets.flatMap(({ host }) => host ?? [])
+  return action === 'bring_back' && hosts.length === targets.length ? [...new Set(hosts)] : []
+}
+
+export function hostsText(hosts: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
+  return `${hosts.length === 1 || conjunction === 'or' ? 'host' : 'hosts'} ${list(hosts, conjunction)}`
 }
