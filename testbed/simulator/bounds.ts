@@ -86,6 +86,16 @@ export const bounds = {
   alertWaitMs: { offline: 120_000, leader_down: 30_000, leader_hung: 45_000, stalled: 45_000, rejected: 60_000 },
   /** Faults this close may be reported in either order, because the sources that see them poll at different moments. */
   togetherMs: 2_000,
+  /** A reading may be this old, plus `slowRoundTrips` times the time that a slow broker needs for each request. */
+  maxAgeMs: 15_000,
+  slowRoundTrips: 8,
+  /** A slow broker's silence shows later by this many of its responses: the one under way, and the two that it is given. */
+  silentRoundTrips: 3,
+  /** docs/topics/broker-threads.md: the request handlers that one fault may cost a broker. */
+  handlers: 3,
+  /** The same page: the time until all values are fresh after a fault that closed connections, and after any other. */
+  freshAfterCloseMs: 70_000,
+  freshAfterLossMs: 360_000,
   /** Reports print whole seconds, so two figures for the same time may differ by that much. */
   roundingMs: 1_000,
 } as const

@@ -9,6 +9,7 @@ import { stepMs } from './kafka/cluster.ts'
 import { Outputs } from './outputs.ts'
 import type { Question } from './questions.ts'
 import type { Truth } from './truth.ts'
+import type { World } from './world.ts'
 
 export interface Violation {
   /** The invariant's number and the kind of objection, such as `4: serving while writes fail (stalled)`. */
@@ -24,13 +25,15 @@ export class Checker {
   readonly violations = new Map<string, Violation>()
   status: Status | undefined
   readonly #truth: Truth
+  readonly #brokers: Moment['brokers']
   /** Since when each objection of an invariant with a grace period has lasted. */
   readonly #suspected = new Map<Invariant, ReadonlyMap<string, number>>()
   #digest = ''
   #earlier: Moment['earlier']
 
-  constructor(truth: Truth) {
+  constructor({ truth, servers }: World) {
     this.#truth = truth
+    this.#brokers = servers.brokers
   }
 
   check(exporter: Exporter, plan?: RestartPlan): void {
@@ -42,7 +45,7 @@ export class Checker {
     const isDue = now - (this.#earlier?.at ?? 0) >= thoroughEveryMs
     const isThorough = plan !== undefined || isDue || digest !== this.#digest
     this.#digest = digest
-    const moment = { truth, outputs, earlier: this.#earlier }
+    const moment = { truth, outputs, brokers: this.#brokers, earlier: this.#earlier }
     for (const invariant of invariants)
       if (isThorough || invariant.isCheap === true || this.#suspected.has(invariant)) this.#apply(invariant, moment)
     if (isThorough) this.#earlier = { at: now, series: outputs.series }
@@ -65,8 +68,13 @@ export class Checker {
   }
 
   #apply(invariant: Invariant, moment: Moment): void {
-    const { number, check, graceMs = 0 } = invariant
-    const { now } = this.#truth.cluster
+    const { number, check } = invariant
+    const {
+      cluster: { now },
+      sight,
+    } = this.#truth
+    if (invariant.sight === 'needs' && sight.isImpaired) return
+    const graceMs = (invariant.graceMs ?? 0) + (invariant.sight === 'allows' ? 0 : sight.graceMs)
     const suspected = new Map<string, number>()
     for (const objection of check(moment)) {
       const [kind] = objection

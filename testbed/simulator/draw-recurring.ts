@@ -15,7 +15,7 @@ function repeated(random: Prng, times: number, [begin, end]: readonly [Act, Act]
   ]).flat()
 }
 
-const pauses =
+export const pauses =
   (min: number, max: number): Plot =>
   (random, broker) =>
     repeated(

@@ -1,6 +1,7 @@
 /** The kinds of random story. */
 import { Prng } from '../helpers/prng.ts'
 import { drawRecurring } from './draw-recurring.ts'
+import { drawRequestFaults } from './draw-requests.ts'
 import { drawRestart } from './draw-restarts.ts'
 import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
@@ -31,6 +32,11 @@ export const kinds = {
     weight: 1,
   },
   recurring: { about: 'a fault that comes and goes, or work that resembles one', draw: drawRecurring, weight: 1 },
+  requests: {
+    about: "lost, slow and blocked requests, and faults of the exporter's own host",
+    draw: drawRequestFaults,
+    weight: 0,
+  },
 } as const satisfies Readonly<Record<string, Kind>>
 
 export type KindName = keyof typeof kinds

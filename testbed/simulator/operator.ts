@@ -13,6 +13,7 @@ import {
   start,
 } from './kafka/faults.ts'
 import { emptyDisk, isOperation, operate } from './kafka/operations.ts'
+import { isWireFault } from './kafka/request-faults.ts'
 import { acceptingFragile, questionAbout, questionsFor, type Question } from './questions.ts'
 import type { Act, BrokerAction, Servers } from './story.ts'
 import type { Truth } from './truth.ts'
@@ -49,6 +50,7 @@ export class Operator {
     const cluster = this.#cluster
     this.#truth.noteAct(act.do)
     if (isOperation(act)) operate(cluster, act)
+    else if (isWireFault(act)) this.#world.inject(act)
     else if (act.do === 'take-turn' || act.do === 'try-turns') this.#requests.push(act)
     else if (act.do === 'use-turns')
       for (const id of this.#truth.turns.held.brokers) this.#restart(id, act.downSeconds * 1_000)

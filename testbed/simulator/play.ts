@@ -1,12 +1,13 @@
 /** Plays a story against the exporter, one second at a time, and returns the violations. */
 import { Checker, type Violation } from './checker.ts'
 import type { Exporter, Status } from './exporter.ts'
+import { isSettled } from './invariants/gate.ts'
 import { nameOf, stepMs, type Cluster } from './kafka/cluster.ts'
 import { isPlanned } from './kafka/operations.ts'
 import { Operator } from './operator.ts'
 import type { Act, Story } from './story.ts'
 import type { Truth } from './truth.ts'
-import { passUntil, passWhile } from './wire/clock.ts'
+import { isStalled, passUntil, passWhile } from './wire/clock.ts'
 import { World } from './world.ts'
 
 export interface PlayOptions {
@@ -33,12 +34,14 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
   const { cluster, truth } = world
   const readAtMs = world.random.integer(100, 900)
   const operator = new Operator(world)
-  const checker = new Checker(truth)
+  const checker = new Checker(world)
   const recordError = (error: unknown): void =>
     checker.record('error', [String(error), error instanceof Error ? (error.stack ?? '') : ''])
 
   const schedule = scheduleOf(story)
   const endsAt = Math.max(0, ...schedule.keys())
+  const last = story.acts.at(-1)
+  const mayEndAt = last?.do === 'wait-until-fresh' ? endsAt - last.after * stepMs : Infinity
   // A plan makes the sources poll. Asking for one every second would hide their lag from the other invariants.
   const asksForPlan = (): boolean =>
     cluster.now === endsAt || (schedule.get(cluster.now + stepMs) ?? []).some((act) => repairs.includes(act.do))
@@ -57,7 +60,7 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
       const restart = await world.step()
       if (restart !== undefined) checker.noteRestart(restart)
       const { exporter } = world
-      if (exporter === undefined) {
+      if (exporter === undefined || isStalled()) {
         checker.status = undefined
         trace?.(traceLine(cluster, acts))
         continue
@@ -72,6 +75,7 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
       })
       trace?.(traceLine(cluster, acts, checker.status))
       if ((until !== undefined && checker.violations.has(until)) || isOver?.(truth, exporter) === true) break
+      if (cluster.now > mayEndAt && isSettled(truth, exporter, world.servers.brokers)) break
       operator.requestTurns((question, answer) => checker.checkTurn(question, answer), recordError)
     }
   } catch (error) {

@@ -1,5 +1,6 @@
 /** A story is plain data: a cluster, and what happens to it. The same story always plays the same way. */
 import type { ApplicationSetup, ConsumerAct } from './applications/story.ts'
+import type { WireFault } from './kafka/request-faults.ts'
 import type { Load } from './kafka/traffic.ts'
 
 export interface Story {
@@ -122,6 +123,9 @@ export interface ExporterRestart {
 export type Act =
   | Operation
   | ExporterRestart
+  | WireFault
+  /** As the last act, ends the story early once everything is repaired and all values are fresh. */
+  | { readonly do: 'wait-until-fresh' }
   | ConsumerAct
   /**
    * The broker exits while it loads its logs. On a combined node, the controller runs until then. `isRetried`: a

@@ -16,6 +16,7 @@ import {
 import type { Write } from './kafka/partition.ts'
 import { startMs } from './kafka/step.ts'
 import { answersExporter } from './wire/addresses.ts'
+import { Sight } from './sight.ts'
 import { canaryTopic, type Act, type Setup } from './story.ts'
 
 export interface Outage {
@@ -30,6 +31,8 @@ const noticeMs: Readonly<Partial<Record<Act['do'], number>>> = {
   'kill-voter': bounds.quorumMs,
   pause: bounds.silenceMs,
   hide: bounds.silenceMs,
+  'cut-exporter': bounds.silenceMs,
+  'take-handlers': bounds.silenceMs,
   'fail-disk': bounds.stallMs,
   'elect-preferred': bounds.stallMs,
   'refuse-login': bounds.exitMs,
@@ -72,6 +75,7 @@ export class Truth {
   readonly cluster: Cluster
   readonly chronicle = new Chronicle()
   readonly goodTimes = new GoodTimes()
+  readonly sight = new Sight()
   turns = new GrantedTurns()
   /** The periods of which the exporter knows nothing. Without a state file, that is all time before its start. */
   readonly unwatched: Outage[] = []
@@ -198,6 +202,7 @@ export class Truth {
     for (const id of this.turns.held.brokers) this.chronicle.noteTurn(id)
     if (this.#hasLeaderLostItsDisk()) this.exitedAt = now
     this.chronicle.observe(cluster)
+    this.sight.observe(cluster)
     this.turns.observe(cluster)
     if (brokers.some((broker) => isVoterAboutToFail(cluster, broker))) this.noteAct('kill-voter')
     if (brokers.some((broker) => answersExporter(cluster, broker)))

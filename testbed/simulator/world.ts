@@ -3,11 +3,13 @@ import { Prng } from '../helpers/prng.ts'
 import { Exporter } from './exporter.ts'
 import type { Restart } from './invariants/restart.ts'
 import { createCluster, stepMs, type Cluster } from './kafka/cluster.ts'
+import { hide } from './kafka/faults.ts'
+import { addFault, type WireFault } from './kafka/request-faults.ts'
 import { step } from './kafka/step.ts'
 import { canaryTopic, type ExporterRestart, type Story } from './story.ts'
 import { Truth } from './truth.ts'
 import { brokerAddress, isBootstrapServer, voterAddress } from './wire/addresses.ts'
-import { finish, now, passUntil, resetClock } from './wire/clock.ts'
+import { finish, now, passUntil, resetClock, stallProcess, stepWallClock } from './wire/clock.ts'
 import { LogFiles } from './wire/logs.ts'
 import { resetFiles, rmSync } from './wire/platform/fs.ts'
 import { seedRandom } from './wire/platform/globals.ts'
@@ -77,6 +79,19 @@ export class World {
     this.#staleMinIsr = this.exporter?.staleMinIsr(cluster) ?? this.#staleMinIsr
     truth.observe(this.#staleMinIsr)
     return restart
+  }
+
+  inject(fault: WireFault): void {
+    const { cluster, truth } = this
+    truth.sight.faults.push(fault)
+    if ('brokers' in fault) addFault(cluster, fault)
+    else if (fault.do === 'cut-exporter')
+      hide(cluster, { brokers: cluster.brokers.map(({ id }) => id), voters: [1, 2, 3] }, fault.by)
+    else if (fault.do === 'step-clock') stepWallClock(fault.seconds * 1_000)
+    else {
+      stallProcess(fault.seconds * 1_000)
+      truth.sight.stalledUntil = now() + fault.seconds * 1_000
+    }
   }
 
   /** Turns the canary on if it is off, and off if it is on. */

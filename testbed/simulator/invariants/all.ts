@@ -5,6 +5,7 @@ import { failedStartsHappened, reportsNameTheFaults } from './causes.ts'
 import { noCriticalWhileServed, noImpactWhileServed, noServingWhileFailing } from './client.ts'
 import { countersAgreeWithIncidents, failoversAgreeWithIncidents, incidentsAgreeWithClient } from './durations.ts'
 import { reportsInventNoEnding } from './ending.ts'
+import { deadBrokerIsShown, fewHandlersAreHeld, slowBrokerIsRead, valuesReturnAfterRepair } from './gate.ts'
 import { failoversTellTheTruth, incidentsTellTheTruth, journalTellsTheTruth } from './good-news.ts'
 import type { Invariant } from './invariant.ts'
 import {
@@ -82,4 +83,8 @@ export const invariants: readonly Invariant[] = [
   { number: 13, check: recurringFaultIsReported, graceMs: bounds.recoveryMs },
   { number: 13, check: onlyRepeatsAreUnstable, isCheap: true },
   { number: 13, check: noOkWhilePaging, graceMs: bounds.stallMs },
+  { number: 15, check: fewHandlersAreHeld, isCheap: true, sight: 'allows' },
+  { number: 15, check: valuesReturnAfterRepair, isCheap: true, sight: 'allows' },
+  { number: 15, check: slowBrokerIsRead, isCheap: true, sight: 'allows' },
+  { number: 15, check: deadBrokerIsShown, isCheap: true, sight: 'allows', graceMs: bounds.exitMs },
 ]

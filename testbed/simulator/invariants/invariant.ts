@@ -1,10 +1,12 @@
 /** An invariant is a function of the truth and the outputs that yields what is wrong. */
 import type { Outputs } from '../outputs.ts'
 import type { Truth } from '../truth.ts'
+import type { BrokerServer } from '../wire/broker.ts'
 
 export interface Moment {
   readonly truth: Truth
   readonly outputs: Outputs
+  readonly brokers: readonly BrokerServer[]
   /** The series at the last thorough check. */
   readonly earlier: { readonly at: number; readonly series: ReadonlyMap<string, number> } | undefined
 }
@@ -14,10 +16,15 @@ export type Objection = readonly [kind: string, detail: string]
 
 export interface Invariant {
   /** The invariant's number, as in the first line of its file. */
-  readonly number: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13
+  readonly number: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 15
   readonly check: (moment: Moment) => Iterable<Objection>
   /** It needs only the status, and so is checked every second. The others are checked when something has changed. */
   readonly isCheap?: true
   /** An objection counts only once it has lasted this long, because the exporter learns of a change with a delay. */
   readonly graceMs?: number
+  /**
+   * After a fault of the wire, an objection must last as much longer as a reading may be old (`Sight.graceMs`). An
+   * invariant that `allows` for such faults itself gets no more time. One that `needs` full sight is skipped.
+   */
+  readonly sight?: 'allows' | 'needs'
 }

@@ -18,6 +18,7 @@ import {
 } from '../story.ts'
 import { noGroups, type Groups } from './groups.ts'
 import { writeTo, type Leadership, type Write } from './partition.ts'
+import type { BrokerFault } from './request-faults.ts'
 import { newLog, type Log } from './segments.ts'
 import { producersOf, type Producers } from './traffic.ts'
 
@@ -77,6 +78,9 @@ export interface Broker {
   /** Since when the exporter cannot reach the broker. */
   hiddenSince: number | undefined
   hiddenBy: LinkFailure | 'login'
+  faults: readonly BrokerFault[]
+  /** Without a free request handler, the broker keeps its session and its fetchers, but answers no client. */
+  hasFreeHandler: boolean
 }
 
 export interface Partition extends Leadership {
@@ -235,6 +239,8 @@ function newBroker(id: number, { racks, firstBrokers, volumeBytes }: Setup, { se
     blockedFrom: [],
     hiddenSince: undefined,
     hiddenBy: 'network',
+    faults: [],
+    hasFreeHandler: true,
   }
 }
 
@@ -333,6 +339,7 @@ export function canFailOver(cluster: Cluster): boolean {
 export function leaderState(cluster: Cluster, partition: Partition): 'working' | 'down' | 'hung' {
   const leader = cluster.brokers[partition.leader - 1]
   if (leader === undefined || !isServing(cluster, leader) || isOnFailedDisk(leader, partition)) return 'down'
+  if (!leader.hasFreeHandler) return 'down'
   return leader.disk === 'hung' ? 'hung' : 'working'
 }
 

@@ -136,6 +136,7 @@ export function heal(cluster: Cluster): void {
   for (const broker of cluster.brokers) {
     if (broker.disk === 'hung') broker.disk = 'ok'
     broker.startError = undefined
+    broker.faults = []
     repairNetwork(cluster, broker.id)
     actOnBroker(cluster, 'start', broker.id)
   }

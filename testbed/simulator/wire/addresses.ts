@@ -36,5 +36,5 @@ export function voterAddress(cluster: Cluster, id: number): string {
 }
 
 export function answersExporter(cluster: Cluster, broker: Broker): boolean {
-  return isServing(cluster, broker) && broker.hiddenSince === undefined
+  return isServing(cluster, broker) && broker.hasFreeHandler && broker.hiddenSince === undefined
 }

@@ -1,0 +1,124 @@
+/** Invariant 15: the promises of docs/topics/broker-threads.md, and what a slow broker must not hide. */
+import { requestedTopicCount } from '../../fake-kafka/protocol/requests.ts'
+import { bounds } from '../bounds.ts'
+import type { Exporter } from '../exporter.ts'
+import { brokerOf, nameOf, stepMs, type Partition } from '../kafka/cluster.ts'
+import type { WireFault } from '../kafka/request-faults.ts'
+import type { Truth } from '../truth.ts'
+import { isAmong, type BrokerServer, type Sent } from '../wire/broker.ts'
+import { monoNow, now } from '../wire/clock.ts'
+import { noticeableFailures } from './client.ts'
+import type { Moment, Objection } from './invariant.ts'
+
+/** Each process counts by itself. */
+const ofThisProcess = ({ cluster }: Truth, sent: readonly Sent[]): readonly Sent[] =>
+  sent.filter(({ process }) => process === cluster.watchedSince)
+
+const isTest = ({ request }: Sent): boolean => request.api === 'Metadata' && requestedTopicCount(request) === 1
+const apisOf = (sent: readonly Sent[]): string => sent.map(({ request }) => request.api).join(', ')
+
+export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Objection> {
+  const faults = truth.sight.faults.length + truth.chronicle.injections.length
+  for (const { broker, holding } of brokers) {
+    const held = ofThisProcess(truth, holding).filter(({ request }) => isAmong('all-but-probes', request))
+    const limit = bounds.handlers + (faults > 1 ? 1 : 0) + (held.some(isTest) ? 1 : 0)
+    if (held.length > limit) yield ['too many handlers are held', `broker ${broker.id}: ${apisOf(held)}`]
+  }
+}
+
+/** The age of the reading of a partition's offsets. */
+function ageOfOffsets({ state }: Exporter, { topic, index }: Partition): number {
+  const offsets = state.view.offsets?.value
+  const row = (offsets?.layout.topics.find(({ name }) => name === topic)?.first ?? Number.NaN) + index
+  return (offsets?.latest[row] ?? -1) >= 0 ? monoNow() - (offsets?.observedAt[row] ?? 0) : Infinity
+}
+
+/** The values that are missing, or were last read before the repair. Disks and configs are read too rarely to ask that. */
+function staleValues({ cluster, sight }: Truth, exporter: Exporter): readonly string[] {
+  const { topology, groups, disks, configs, liveness } = exporter.state.view
+  const sinceRepairMs = now() - sight.repairedAt
+  const isNew = (readAt = -Infinity): boolean => monoNow() - readAt <= sinceRepairMs
+  const { brokers, partitions } = cluster
+  const commits = groups?.value.groups ?? []
+  const isFresh = {
+    topology: isNew(topology?.at.mono),
+    offsets: partitions.every((partition) => ageOfOffsets(exporter, partition) <= sinceRepairMs),
+    lag: isNew(groups?.at.mono) && commits.every(({ readAt }) => readAt === undefined || isNew(readAt)),
+    disks: brokers.every(({ id }) => disks?.value.brokers.has(id)),
+    configs:
+      brokers.every(({ id }) => configs?.value.brokers.has(id)) &&
+      partitions.every(({ topic }) => configs?.value.topics.has(topic)) &&
+      configs?.value.unansweredSince === undefined,
+    'unanswered requests': liveness?.value.unanswered === undefined,
+    status: exporter.status().level !== 'unknown',
+  }
+  return Object.entries(isFresh).flatMap(([name, holds]) => (holds ? [] : name))
+}
+
+/**
+ * Whether the exporter cannot have found out that its requests were lost, and not blocked: the test of the authorizer
+ * was lost, or three requests while topic metadata was answered. The manual lists both under "The risk that remains".
+ */
+function isBeyondPromise(truth: Truth, brokers: readonly BrokerServer[]): boolean {
+  return brokers.some((server) => {
+    const lost = ofThisProcess(truth, server.lost).filter(({ request }) => isAmong('all-but-probes', request))
+    return (
+      lost.some(isTest) || (lost.length >= bounds.handlers && lost.every(({ request }) => request.api !== 'Metadata'))
+    )
+  })
+}
+
+/** Whether everything is repaired, and waiting would show nothing more. */
+export function isSettled(truth: Truth, exporter: Exporter, brokers: readonly BrokerServer[]): boolean {
+  if (truth.cluster.now <= truth.sight.repairedAt) return false
+  return isBeyondPromise(truth, brokers) || staleValues(truth, exporter).length === 0
+}
+
+const closesMetadata = (fault: WireFault): boolean =>
+  fault.do === 'lose-requests' && fault.closesAfterMs !== undefined && fault.requests.startsWith('all')
+
+export function* valuesReturnAfterRepair({ truth, outputs, brokers }: Moment): Iterable<Objection> {
+  const { sight, cluster } = truth
+  const limitMs = sight.faults.every(closesMetadata) ? bounds.freshAfterCloseMs : bounds.freshAfterLossMs
+  if (!sight.isImpaired || cluster.now - sight.repairedAt !== limitMs + stepMs || isBeyondPromise(truth, brokers))
+    return
+  const [first, ...others] = staleValues(truth, outputs.exporter)
+  if (first !== undefined)
+    yield [`stale ${limitMs / 1_000} s after the repair (${first})`, `${others.join(', ')}. ${outputs.status.summary}`]
+}
+
+/** Whatever Kafka's clients can read, the exporter reads. */
+export function* slowBrokerIsRead({ truth: { cluster, sight }, outputs }: Moment): Iterable<Objection> {
+  if (!sight.isImpaired || sight.faults.some((fault) => fault.do !== 'slow-requests')) return
+  const steadyMs = cluster.now - Math.max(cluster.changedAt, cluster.watchedSince)
+  if (steadyMs < sight.maxAgeMs() || cluster.brokers.some(({ hiddenSince }) => hiddenSince !== undefined)) return
+  for (const partition of cluster.partitions.filter(({ write }) => write === 'ok')) {
+    const ageMs = ageOfOffsets(outputs.exporter, partition)
+    if (ageMs > sight.maxAgeMs(partition.leader))
+      yield ['stale offsets beside a slow broker', `${nameOf(partition)} is ${ageMs} ms old. ${outputs.status.summary}`]
+  }
+}
+
+/** Only a broker's own slowness may delay the news that it has stopped. */
+export function* deadBrokerIsShown(moment: Moment): Iterable<Objection> {
+  const { cluster, sight, hiddenUntil, neverListed } = moment.truth
+  const { brokers: rows, status } = moment.outputs
+  const seeingMs = cluster.now - Math.max(sight.stalledUntil, cluster.watchedSince, hiddenUntil)
+  if (!sight.isImpaired || seeingMs < bounds.silenceMs) return
+  for (const { id, process, since, wasKilled } of cluster.brokers) {
+    const isKnown = !neverListed.has(id) && cluster.partitions.some(({ replicas }) => replicas.includes(id))
+    if (process !== 'down' || !wasKilled || !isKnown || cluster.now - since < bounds.exitMs) continue
+    const row = rows.find((each) => each.id === id)
+    if (row?.state === 'up' || status.level === 'ok') yield ['a dead broker is not shown', `${id}: ${status.summary}`]
+    const [step] = status.nextSteps
+    const isOnlySlow = (target: string): boolean => rows.some((r) => `${r.id}` === target && r.degraded === 'slow')
+    if (step?.kind === 'broker' && step.targets.length > 0 && step.targets.every(isOnlySlow))
+      yield ['a slow broker comes before a dead one', step.text]
+  }
+  if (!['ok', 'warning'].includes(status.level)) return
+  for (const { partition, noticedMs, text } of noticeableFailures(moment)) {
+    if (partition.write !== 'leader_down' || brokerOf(cluster, partition.leader).disk !== 'ok') continue
+    if (Math.min(noticedMs, seeingMs) >= bounds.silentRoundTrips * sight.responseMs(partition.leader))
+      yield ['serving while a leader answers nothing', text]
+  }
+}

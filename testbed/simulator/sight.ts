@@ -1,0 +1,46 @@
+/** How the faults of the wire limit what the exporter can see, and when they have ended. */
+import { bounds } from './bounds.ts'
+import { isServing, stepMs, type Broker, type Cluster } from './kafka/cluster.ts'
+import type { WireFault } from './kafka/request-faults.ts'
+
+export class Sight {
+  /** The faults of the wire so far. */
+  readonly faults: WireFault[] = []
+  /** The end of the last second in which anything kept the exporter from reading a broker. */
+  repairedAt = 0
+  /** When the exporter's latest stall ends. */
+  stalledUntil = 0
+
+  get isImpaired(): boolean {
+    return this.faults.length > 0
+  }
+
+  /** How much longer than usual the outputs may lag behind the truth: for as long as a reading may be old. */
+  get graceMs(): number {
+    return this.isImpaired ? this.maxAgeMs() : 0
+  }
+
+  /** The longest that a request to this broker, or to any, has been delayed. */
+  responseMs(broker?: number): number {
+    const isSlow = (fault: WireFault) => fault.do === 'slow-requests' || fault.do === 'slow-authorizer'
+    const slow = this.faults.filter(isSlow).filter(({ brokers }) => broker === undefined || brokers.includes(broker))
+    return Math.max(0, ...slow.map(({ ms }) => ms))
+  }
+
+  maxAgeMs(broker?: number): number {
+    return bounds.maxAgeMs + bounds.slowRoundTrips * this.responseMs(broker)
+  }
+
+  /** Call after each step of the cluster. */
+  observe(cluster: Cluster): void {
+    const isWell = (broker: Broker): boolean =>
+      isServing(cluster, broker) &&
+      broker.hiddenSince === undefined &&
+      broker.disk === 'ok' &&
+      broker.faults.length === 0
+    const { now, brokers, quorumLeader, partitions, watchedSince } = cluster
+    const isInSync = partitions.every(({ isr, replicas }) => isr.length === replicas.length)
+    const isRepaired = brokers.every(isWell) && isInSync && quorumLeader !== undefined
+    this.repairedAt = Math.max(isRepaired ? this.repairedAt : now + stepMs, this.stalledUntil, watchedSince)
+  }
+}
