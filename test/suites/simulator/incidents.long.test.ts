@@ -119,8 +119,8 @@ describe('a peak', () => {
 it('counts one failure for a broker that is killed early in a hang', async () => {
   const setup: Setup = { mode: 'zookeeper', brokers: 1, topics: [topic('orders', '1 1 1', 1)], shortTimeouts: true }
   const incident = await incidentOf({ ...setup, timing: 144 }, [
-    { after: 66, do: 'pause', broker: 1 },
-    { after: 4, do: 'stop', broker: 1 },
+    { after: 6, do: 'pause', broker: 1 },
+    { after: 5, do: 'stop', broker: 1 },
     { after: 18, do: 'wait' },
   ])
   expect(incident?.title).toBe('Broker 1 hung')

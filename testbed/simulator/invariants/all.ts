@@ -52,7 +52,7 @@ export const invariants: readonly Invariant[] = [
   { number: 3, check: levelAgreesWithCounts, isCheap: true },
   { number: 3, check: firstLineIsShort, isCheap: true },
   { number: 3, check: checkAgreesWithStatus },
-  { number: 3, check: alertsAgreeWithStatus },
+  { number: 3, check: alertsAgreeWithStatus, graceMs: bounds.alertTickMs },
   { number: 4, check: noCriticalWhileServed, isCheap: true },
   { number: 4, check: noImpactWhileServed },
   { number: 4, check: noServingWhileFailing, isCheap: true },

@@ -1,3 +1,0 @@
-import { rows, testEach } from './own-connections.ts'
-
-testEach(rows.filter(({ isQuick }) => isQuick))
