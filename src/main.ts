@@ -4,9 +4,12 @@ import { buildInfo } from './commands/cli/build-info.ts'
 import { surviveHangups } from './commands/cli/signals.ts'
 
 // Refuse to start on an older Node. npm only warns about it, and the exporter would fail later, perhaps in an outage.
-const minNodeMajor = 26
-if (Number.parseInt(buildInfo.node) < minNodeMajor) {
-  process.stderr.write(`kafka-ha-exporter needs Node ${minNodeMajor} or newer, but this is Node ${buildInfo.node}\n`)
+// Some distributions build Node without Temporal, whatever its version.
+const [major = 0, minor = 0] = buildInfo.node.split('.').map(Number)
+const hasTemporal = 'Temporal' in globalThis
+if (major < 26 || (major === 26 && minor < 15) || !hasTemporal) {
+  const found = `Node ${buildInfo.node}${hasTemporal ? '' : ' without Temporal'}`
+  process.stderr.write(`kafka-ha-exporter needs Node 26.15 or newer with Temporal, but this is ${found}\n`)
   // Exit code 3 means "unknown" in the subcommands.
   process.exit(3)
 }

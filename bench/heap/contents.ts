@@ -1,6 +1,7 @@
 /** Fills one broker with partitions, producers, groups, members and transactional ids. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { crc32c, recordBatch } from '../../src/collect/kafka/record-batch.ts'
+import { crc32c } from 'node:zlib'
+import { recordBatch } from '../../src/collect/kafka/record-batch.ts'
 import { Reader } from '../../src/collect/net/reader.ts'
 import { Writer } from '../../src/collect/net/writer.ts'
 import type { Address } from '../../src/model/helpers/address.ts'

@@ -91,7 +91,7 @@ function withFirst(first: string | undefined, addresses: readonly string[]): rea
  * directly, so that a name that hangs, such as one of another cluster, cannot keep this name from resolving.
  */
 async function resolveName(host: string): Promise<Result<readonly string[]>> {
-  // Some versions of Node throw for such a name, and others look up only its beginning.
+  // `dns.lookup` throws for such a name.
   if (host.includes('\0')) return failedWith('unresolved', 'no_route', 'a name with a null byte is not resolved')
   const lookup = lookUp(host)
   if (!isQueued(host)) return lookup

@@ -491,10 +491,7 @@ export function checkOutputFile(example: string): (path: string) => Invalid | un
   }
 }
 
-/**
- * The longest path of a Unix socket on macOS. Linux allows four more bytes. Some versions of Node silently truncate a
- * longer path.
- */
+/** The longest path of a Unix socket on macOS. Linux allows four more bytes. */
 const maxSocketPathBytes = 103
 
 export function checkSocketPath(path: string): Invalid | undefined {

@@ -8,13 +8,12 @@ export type TimeZone = (at: number) => number
 const quarterMs = 15 * 60_000
 const maxCachedOffsets = 4_096
 
-/** Offsets of up to 14 hours, which covers every real zone, in a form that all Node.js versions parse the same way. */
+/** Offsets of up to 14 hours, which covers every real zone. */
 const zoneOffset = /^[+-](?:0\d|1[0-4]):[0-5]\d$/
 
 /**
- * Java's short zone ids (`ZoneId.SHORT_IDS`), which Intl also accepts. Most are ambiguous: IST also means Irish and
- * Israeli time, and CST also means Chinese time. They are listed here so that every Node.js version resolves them the
- * same way.
+ * Java's short zone ids (`ZoneId.SHORT_IDS`). Most are ambiguous: IST also means Irish and Israeli time, and CST also
+ * means Chinese time.
  */
 const abbreviations: ReadonlyMap<string, string> = new Map([
   ['ACT', 'Australia/Darwin'],
@@ -54,7 +53,7 @@ export type ZoneChoice =
 export function chooseTimeZone(name: string | undefined): ZoneChoice {
   const shown = JSON.stringify(name?.slice(0, 60))
   const upperCase = name?.toUpperCase() ?? ''
-  // Reject BST. Nearly every user means British Summer Time, but Intl reads it as Bangladesh time, five hours ahead.
+  // Reject BST. Nearly every user means British Summer Time, but Java reads it as Bangladesh time, five hours ahead.
   if (upperCase === 'BST')
     return { ok: false, message: `${shown} is the name of several time zones: write Europe/London, or Asia/Dhaka` }
   const zone = parseTimeZone(name)
@@ -72,7 +71,6 @@ export function chooseTimeZone(name: string | undefined): ZoneChoice {
  * for an unknown zone.
  */
 export function parseTimeZone(name: string | undefined): TimeZone | undefined {
-  // Date knows the machine's zone without the 8 MiB of locale data that Intl loads.
   if (name === undefined) return (at) => 0 - new Date(at).getTimezoneOffset()
   const fullName = abbreviations.get(name.toUpperCase()) ?? name
   if (!/^[+-]/.test(fullName)) return ianaZone(fullName)
@@ -81,7 +79,7 @@ export function parseTimeZone(name: string | undefined): TimeZone | undefined {
 }
 
 export function machineZone(): string {
-  return Intl.DateTimeFormat().resolvedOptions().timeZone
+  return Temporal.Now.timeZoneId()
 }
 
 /** Parses the UTC offset of a timestamp (`Z`, `+02:00`, `+0200`, `+02`) to minutes. */
@@ -94,25 +92,21 @@ export function parseOffset(text: string): number | undefined {
 }
 
 function ianaZone(timeZone: string): TimeZone | undefined {
-  let format: Intl.DateTimeFormat
+  const offsetIn = (quarter: number): number =>
+    Temporal.Instant.fromEpochMilliseconds(quarter * quarterMs).toZonedDateTimeISO(timeZone).offsetNanoseconds / 60e9
   try {
-    format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' })
+    // The constructor accepts only a zone's name, whereas `toZonedDateTimeISO` also takes it from a timestamp.
+    void new Temporal.ZonedDateTime(0n, timeZone)
   } catch {
     return undefined
   }
-  // Cache the UTC offset, because Intl takes microseconds per call, which is too slow for several hundred thousand
+  // Cache the UTC offset, because Temporal takes microseconds per call, which is too slow for several hundred thousand
   // lines a second. One cache entry covers a quarter of an hour, because zones change their offset only on a quarter
   // hour.
   const cache = new Map<number, number>()
   return (at) => {
-    const quarter = Math.floor(at / quarterMs)
-    const cached = cache.get(quarter)
-    if (cached !== undefined) return cached
-    // Intl formats `6/1/2024, GMT+02:00`, and a bare `GMT` for offset zero.
-    const minutes = parseOffset(format.format(quarter * quarterMs).replace(/^.*GMT/, '') || 'Z') ?? 0
     if (cache.size >= maxCachedOffsets) cache.clear()
-    cache.set(quarter, minutes)
-    return minutes
+    return cache.getOrInsertComputed(Math.floor(at / quarterMs), offsetIn)
   }
 }
 

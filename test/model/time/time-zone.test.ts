@@ -14,7 +14,6 @@ describe('a time zone', () => {
     ['+14:59', 899],
   ])('may be %s', (name, minutes) => expect(parseTimeZone(name)?.(summer)).toBe(minutes))
 
-  // Node.js versions disagree on some of these names.
   it.each(['Europe/Atlantis', 'Berlin', '+2', '+0200', '+15:00', '+25:00', '+02:60', '02:00', 'UTC+2', ' ', '', 'Z'])(
     'is not %j',
     (name) => expect(parseTimeZone(name)).toBeUndefined(),

@@ -23,12 +23,20 @@ it('loads no routes, Kafka client or logger before it listens', () => {
 })
 
 it.each([
-  ['25.9.0', 3, 'kafka-ha-exporter needs Node 26 or newer, but this is Node 25.9.0\n'],
-  ['26.0.0', 0, ''],
+  ['25.20.0', 3, 'kafka-ha-exporter needs Node 26.15 or newer with Temporal, but this is Node 25.20.0\n'],
+  ['26.9.0', 3, 'kafka-ha-exporter needs Node 26.15 or newer with Temporal, but this is Node 26.9.0\n'],
+  ['26.15.0', 0, ''],
+  ['27.0.0', 0, ''],
 ])('on Node %s, exits with %i after --version', (node, code, message) => {
   const pretend = `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${node}'})`
   const { status, stderr } = spawnSync(process.execPath, [pretend, BUILT, '--version'], { encoding: 'utf8' })
   expect([status, stderr]).toEqual([code, message])
+})
+
+it('refuses a build of Node without Temporal', () => {
+  const pretend = '--import=data:text/javascript,delete globalThis.Temporal'
+  const { status, stderr } = spawnSync(process.execPath, [pretend, BUILT, '--version'], { encoding: 'utf8' })
+  expect([status, stderr]).toEqual([3, expect.stringMatching(/this is Node [\d.]+ without Temporal\n$/)])
 })
 
 async function justListening(): Promise<Exporter> {
