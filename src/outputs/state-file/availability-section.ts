@@ -2,14 +2,13 @@
  * The state file's section for the availability: the calendar with the cluster's figures, then one row for each set of
  * topics with the same figures. If the section is invalid, counting starts again, and the rest of the file is still used.
  *
- * `days` holds what release 1.8.0 accepts: the last 30 days, without maintenance. The rest is in `moreDays`, which that
- * release ignores. So a rollback keeps the last 30 days.
+ * Release 2.0.0 split the days between `days` and `moreDays`, so the reader adds up the two.
  */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { AvailabilityRecorder } from '../../answers/incidents/availability.ts'
 import type { SavedAvailability } from '../../answers/incidents/availability-report.ts'
-import { datesIn, maxDayEntries, maxDays } from '../../answers/incidents/calendar.ts'
+import { maxDayEntries, maxDays } from '../../answers/incidents/calendar.ts'
 import { dayMs } from '../../model/time/days.ts'
 import { shared, withEntry, type TopicDay, type TopicDays } from '../../answers/incidents/topic-days.ts'
 import type { Section } from './file.ts'
@@ -17,7 +16,6 @@ import { maxTime } from '../../model/helpers/schemas.ts'
 
 /** The file is written and read row by row, so no row may be long. */
 const maxNamesInRow = 1_000
-const maxRecentDays = 30
 
 const amount = z.number().min(0).max(maxTime)
 const calendarDays = z.array(z.tuple([amount, amount])).max(maxDayEntries)
@@ -43,24 +41,12 @@ const topicRows = arrayOf(savedDays.extend({ names: arrayOf(z.string()), isInter
 
 const dayText = (amounts: readonly number[]): string => amounts.join(',').replace(/(?:,0)+$/, '')
 
-/** The reader adds up the entries of one day in `days` and `moreDays`. */
-function savedDaysOf({ appearedAt, days }: TopicDays, recent: ReadonlySet<number>): z.infer<typeof savedDays> {
-  const [first, more]: [string[], string[]] = [[], []]
-  for (const entry of days) {
-    const [day, , , , maintenanceMs, currentMs] = entry
-    if (!recent.has(day)) more.push(dayText(entry))
-    else if (maintenanceMs + currentMs > 0) more.push(dayText([day, 0, 0, 0, maintenanceMs, currentMs]))
-    if (recent.has(day)) first.push(dayText(entry.slice(0, 4)))
-  }
-  return { appearedAt, days: first.join(' '), ...(more.length > 0 && { moreDays: more.join(' ') }) }
-}
+const savedDaysOf = ({ appearedAt, days }: TopicDays) => ({ appearedAt, days: days.map(dayText).join(' ') })
 
 function* rowsOf({ calendar, cluster, topics }: SavedAvailability): Generator<object> {
-  const [moreDays, days] = [calendar.days.slice(0, -maxRecentDays), calendar.days.slice(-maxRecentDays)]
-  const recent = datesIn(days)
-  yield { ...calendar, now: calendar.wall, days, moreDays, cluster: savedDaysOf(cluster, recent) }
+  yield { ...calendar, now: calendar.wall, cluster: savedDaysOf(cluster) }
   for (const topic of topics) {
-    const figures = { isInternal: topic.isInternal, ...savedDaysOf(topic, recent) }
+    const figures = { isInternal: topic.isInternal, ...savedDaysOf(topic) }
     for (let i = 0; i < topic.names.length; i += maxNamesInRow) {
       yield { names: topic.names.slice(i, i + maxNamesInRow), ...figures }
     }

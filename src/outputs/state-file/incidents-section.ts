@@ -235,10 +235,7 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
   // A generator, because `write` is called every second and the file is written far less often.
   function* savedProgress(): Generator<object> {
     const saved = recorder.save()
-    if (saved === undefined) return
-    // Nothing reads these two keys, but release 1.8.0 would reject the open incident without them after a rollback.
-    const doubt = saved.draft?.doubt && { ...saved.draft.doubt, underReplicated: 0, wasAlive: false }
-    yield { ...saved, draft: saved.draft && { ...saved.draft, doubt } }
+    if (saved !== undefined) yield saved
   }
   return {
     write() {

@@ -261,12 +261,24 @@ describe('the state file', () => {
     expect(watch.passDays(1).report('from=2027-01-06')?.detailedSince).toBeUndefined()
   })
 
-  it('has the last 30 days in the form that 1.8.0 accepts', () => {
-    const watch = new AvailabilityWatch().lists(['a'])
-    for (let i = 0; i < 70; i++) watch.passDays(1).incident(new Map([['a', 2_000]]), true)
-    const [calendar, topic] = JSON.parse(watch.saved) as [{ days: unknown[]; now: number }, { days: string }]
-    expect(calendar).toMatchObject({ days: { length: 30 }, now: watch.deps.now() })
-    expect(topic.days).toMatch(/^(?:\d{5},2000(?: |$)){30}$/)
+  it('of 2.0.0 opens whole, with older days and maintenance under another key', () => {
+    const wall = Date.parse('2027-01-05T12:00Z')
+    const today = Math.floor(wall / day)
+    const days = Array.from({ length: 40 }, (_, i) => [today - 39 + i, (i + 1) * day])
+    const calendar = { since: wall - 40 * day, detailedSince: wall - 40 * day, now: wall, wall, observedMs: 40 * day }
+    const fileWith = (calendarDays: object, figures: object): string =>
+      JSON.stringify([
+        { ...calendar, ...calendarDays, cluster: { appearedAt: 0, ...figures } },
+        { names: ['a'], isInternal: false, appearedAt: 0, ...figures },
+      ])
+    const split = fileWith(
+      { days: days.slice(10), moreDays: days.slice(0, 10) },
+      { days: `${today - 2},5000`, moreDays: `${today - 35},7000 ${today - 2},0,0,0,2000` },
+    )
+    const watch = new AvailabilityWatch('2027-01-05T12:00Z').lists(['a']).restart(0, split)
+    const figures = { days: `${today - 35},7000 ${today - 2},5000,0,0,2000` }
+    expect(JSON.parse(watch.saved)).toEqual(JSON.parse(fileWith({ days }, figures)))
+    expect(watch.report('from=2026-11-28&maintenance=excluded')?.topics).toMatchObject([{ unwritableMs: 10_000 }])
   })
 })
 

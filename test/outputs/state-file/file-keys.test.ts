@@ -109,9 +109,17 @@ it('reads and writes a turn under its keys', async () => {
   expect(savedFile()).toEqual({ version: 1, writtenAt, turns: [turn] })
 })
 
-it('writes an unconfirmed failure with the keys that 1.8.0 needs after a rollback', async () => {
-  await watchedCluster().kill(3, 'timeout').pass(5).stateFile(path).close()
-  expect(savedFile()).toMatchObject({
-    incidentProgress: [{ draft: { doubt: { underReplicated: 0, wasAlive: false } } }],
-  })
+it('resumes an incident with an unconfirmed failure, whose file has two more keys from 2.0.0', async () => {
+  const resumed = async (moreKeys: string) => {
+    const cluster = watchedCluster().kill(3, 'timeout').pass(5)
+    await cluster.restartExporter((path) => {
+      const text = readFileSync(path, 'utf8')
+      expect(text).toContain('"impactBefore":')
+      writeFileSync(path, text.replace('"impactBefore":', `${moreKeys}$&`))
+    })
+    return cluster.log.recorder.save()
+  }
+  const saved = await resumed('"underReplicated":0,"wasAlive":false,')
+  expect(saved?.draft?.doubt).toBeDefined()
+  expect(saved).toEqual(await resumed(''))
 })
