@@ -203,12 +203,6 @@ describe('loadConfig', () => {
     expect(configOf(load([], {}, '')).kafka.servers).toHaveLength(1)
   })
 
-  it('rejects a removed variable, also beside its successor, which the chart sets', () => {
-    const env = { EXPORTER_KUBERNETES_LEASE: 'turns' }
-    expect(messageOf(load([], env))).toContain('EXPORTER_KUBERNETES_LEASE: was removed; set KAFKA_HA_KUBERNETES_LEASE')
-    expect(messageOf(load([], { ...env, KAFKA_HA_KUBERNETES_LEASE: 'new' }))).toContain('was removed')
-  })
-
   it('ignores the service variables that Kubernetes injects', () => {
     const env = {
       KAFKA_HA_EXPORTER_SERVICE_HOST: '10.0.0.1',

@@ -64,8 +64,6 @@ const flags = [...singleFlags, ...listFlags, ...switches]
 
 export const knownSeverities = ['critical', 'warning', 'off']
 
-const removedAlerts = ['KafkaNextStepsChanged', 'KafkaOutageWorsened', 'KafkaHaExporterOutdated']
-
 const labelName = /^(?!__)[a-zA-Z_]\w*$/
 
 class RulesUsageError extends Error {}
@@ -118,18 +116,16 @@ export function parseRulesOptions(argv: readonly string[]): {
 
 function valuesOf(argv: readonly string[], problems: string[]): ReadonlyMap<string, readonly string[]> {
   const options = Object.fromEntries([...singleFlags, ...listFlags].map((name) => [name, { type: 'string' } as const]))
-  const values = new Map<string, readonly string[]>()
+  const values = new Map<string, string[]>()
   for (const token of parseArgs({ args: [...argv], options, strict: false, tokens: true }).tokens) {
     if (token.kind === 'positional') problems.push(`${JSON.stringify(token.value)}: unexpected argument`)
     if (token.kind !== 'option') continue
     const { name, rawName, value = '' } = token
-    if (name === 'no-deprecated')
-      problems.push(`${rawName}: removed in 2.0.0 with the deprecated series. Leave it out.`)
-    else if (!flags.includes(name)) problems.push(`${rawName}: unknown flag${didYouMean(name, flags)}`)
+    if (!flags.includes(name)) problems.push(`${rawName}: unknown flag${didYouMean(name, flags)}`)
     else if (switches.includes(name) !== (value === ''))
       problems.push(`${rawName}: ${value === '' ? 'needs a value' : 'takes no value'}`)
     else if (values.has(name) && !listFlags.includes(name)) problems.push(`${rawName}: given more than once`)
-    else values.set(name, [...(values.get(name) ?? []), value])
+    else values.getOrInsert(name, []).push(value)
   }
   return values
 }
@@ -205,7 +201,6 @@ function severitiesOf(text: string): RuleSettings['severities'] {
   const names = allAlerts.map(({ alert }) => alert)
   const pairs = pairsOf(text, 'KafkaBrokerDown=critical')
   for (const [name, value] of pairs) {
-    if (removedAlerts.includes(name)) refuse(`the alert ${name} was removed in 2.0.0. Leave it out.`)
     if (!names.includes(name)) refuse(`there is no alert ${name}${didYouMean(name, names)}`)
     if (!/^[\w-]+$/.test(value)) refuse(`the severity of ${name} must be one word, such as critical, warning or off`)
     const meant = value === 'false' ? 'off' : nearest(value, knownSeverities)

@@ -14,18 +14,6 @@ const serviceVariable =
   /^KAFKA_HA_(?:\w+_)?(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)?)$/
 
 /**
- * Variables that were removed in 2.0, each with its option. They are errors, because replicas that ignored the Lease's
- * variable would silently stop sharing their turns. They are errors beside their successors too: the chart sets those,
- * and would silently override a user's old variable.
- */
-const removedVariables = [
-  ['EXPORTER_EVICTIONS_SERVICE', 'evictions.service'],
-  ['EXPORTER_KUBERNETES_LEASE', 'kubernetes.lease'],
-  ['EXPORTER_KUBERNETES_POD_NAMESPACE', 'kubernetes.pod-namespace'],
-  ['EXPORTER_LOGS_POD_NAMESPACE', 'logs.pod-namespace'],
-] as const
-
-/**
  * The options whose empty flag falls back to kafka_exporter's variable, each with the flag that makes that variable
  * unnecessary.
  */
@@ -55,10 +43,6 @@ export function parseEnvironment(env: Readonly<Record<string, string | undefined
     const near = meant === undefined ? nearest(key, [...known]) : environmentName(meant)
     return `${showName(key)}: unknown variable; ${near === undefined ? 'see --help-all' : `did you mean ${near}?`}`
   })
-  for (const [variable, name] of removedVariables) {
-    if (env[variable])
-      problems.push(`${variable}: was removed; set ${environmentName(name)}, or upgrade the Helm chart with the image`)
-  }
   return { given, problems }
 }
 

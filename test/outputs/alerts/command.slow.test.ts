@@ -62,8 +62,6 @@ describe('the settings', () => {
 
   it.each([
     ['--severity=KafkaBrokersDown=off', 'did you mean KafkaBrokerDown'],
-    ['--no-deprecated', 'removed in 2.0.0'],
-    ['--severity=KafkaOutageWorsened=off', 'removed in 2.0.0'],
     ['--severity=KafkaBrokerDown', 'must look like'],
     ['--severity=KafkaQuorumLost=critcal', 'did you mean critical'],
     ['--severity=KafkaQuorumLost=OFF', 'did you mean off'],

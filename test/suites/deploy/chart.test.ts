@@ -134,7 +134,7 @@ const tokenIn = (resources: readonly Resource[], name: string): string => {
   const secret = resources.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name)
   return Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString()
 }
-const evictionsToken = /[./]a-token-[a-z-]+$/
+const evictionsToken = /[./][a-z]{40}$/
 
 const containerOf = (resources: readonly Resource[]): Container => {
   const { spec } = resources.find(({ kind }) => kind === 'Deployment') as {
@@ -299,10 +299,8 @@ describe('what it installs', () => {
 
   it.each([
     [{}, []],
-    [{ plain: null, deprecated: null }, []],
+    [{ plain: null }, []],
     [{ plain: true }, ['--plain']],
-    // `helm upgrade --reuse-values` carries over this default of 1.8.0.
-    [{ deprecated: true }, []],
     [{ extraAnnotations: false }, ['--no-extra-annotations']],
     [{ plain: true, extraAnnotations: false }, ['--plain', '--no-extra-annotations']],
   ])('has the rules that the rules command prints for the same settings, and %j', (form, formFlags) => {
@@ -696,10 +694,6 @@ describe('drain protection', () => {
     }
     expect(promtoolTest({ tests: [test] }, rules).text).toContain('SUCCESS')
   })
-
-  it('refuses the removed value rules.deprecated', () => {
-    expect(() => render({ ...safe, rules: { enabled: true, deprecated: false } })).toThrow('removed in 2.0.0')
-  })
 })
 
 describe('the tokens', () => {
@@ -740,8 +734,8 @@ describe('the tokens', () => {
     expect(output).not.toContain('geheim')
   })
 
-  it('begin with the 60 public characters that a replica of 1.8.0 prints', () => {
-    expect(tokenIn(render(safe), `${name}-webhook-evictions-token`)).toMatch(/^a-token-[a-z-]{52}-[a-z]{40}$/)
+  it('have 40 lower-case letters for the webhook', () => {
+    expect(tokenIn(render(safe), `${name}-webhook-evictions-token`)).toMatch(/^[a-z]{40}$/)
   })
 
   it.each([
@@ -828,7 +822,7 @@ it.each(['y', 'null', '123', '1e3'])('keeps the name %s a string wherever it app
     ])
   }
   const withoutTokens = (text: string): string =>
-    JSON.stringify(renderAs(text)).replaceAll(/"token":"[^"]+|a-token-[a-z-]+/g, '')
+    JSON.stringify(renderAs(text)).replaceAll(/"token":"[^"]+|[./][a-z]{40}"/g, '')
   expect(withoutTokens(name)).toBe(withoutTokens('plainword').replaceAll('plainword', name))
 })
 

@@ -9,8 +9,6 @@ Each setting has a default here too, because a null in the values removes its ke
 {{- $alertLabels := $settings.alertLabels | default dict }}
 {{- $severities := $settings.severities | default dict }}
 
-{{- /* Only false is refused, because `helm upgrade --reuse-values` carries over true, the default of 1.8.0. */}}
-{{- if eq (toString $settings.deprecated) "false" }}{{ fail "rules.deprecated: removed in 2.0.0 with the deprecated series. Leave it out." }}{{ end }}
 {{- if contains "{{" ($settings.runbooks | default "") }}{{ fail "rules.runbooks: must not be a template" }}{{ end }}
 {{- range concat $clusterLabels (keys $alertLabels) }}
   {{- if has . $table.reservedLabels }}{{ fail (printf "rules: the rules use the label %s themselves" .) }}{{ end }}

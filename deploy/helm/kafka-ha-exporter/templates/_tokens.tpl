@@ -21,20 +21,13 @@
 {{ .webhookService | default (include "exporter.fullname" .) }}-evictions-token
 {{- end }}
 
-{{/*
-The webhook's token: the user's, the installed one, or a new one. Include this once for each webhook.
-
-During an upgrade, a replica of version 1.8.0 takes the token for an unknown reason in evictions.accept. It then refuses
-the eviction, and prints the token's first 60 characters. So those are not secret. The rest has no digits, because that
-replica would respond with 404, and failurePolicy Ignore would allow the eviction.
-*/}}
+{{/* The webhook's token: the user's, the installed one, or a new one. Include this once for each webhook. */}}
 {{- define "exporter.evictionsToken" -}}
-{{- $prefix := "a-token-that-this-replica-understands-only-after-its-upgrade-" -}}
 {{- if .Values.evictions.token -}}
 {{- /* Not checked in the schema, whose error would print the value. */ -}}
 {{- if not (regexMatch "^[a-z]{32,128}$" .Values.evictions.token) }}{{ fail "evictions.token must be 32 to 128 lower-case letters" }}{{ end -}}
-{{ $prefix }}{{ .Values.evictions.token }}
+{{ .Values.evictions.token }}
 {{- else -}}
-{{ lookup "v1" "Secret" .Release.Namespace (include "exporter.evictionsTokenSecret" .) | dig "data" "token" "" | b64dec | default (print $prefix (randAlpha 40 | lower)) }}
+{{ lookup "v1" "Secret" .Release.Namespace (include "exporter.evictionsTokenSecret" .) | dig "data" "token" "" | b64dec | default (randAlpha 40 | lower) }}
 {{- end -}}
 {{- end }}
