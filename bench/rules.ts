@@ -1,4 +1,7 @@
-/** `npm run bench -- rules`: the size of the rules, and the time that a real Prometheus spends on them. */
+/**
+ * `npm run bench -- rules [SECONDS [FILE...]]`: the size of the rules, and the time that a real Prometheus spends on
+ * them after a warm-up of SECONDS. Other rule files, such as an earlier release's, run beside the shipped one.
+ */
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -18,13 +21,13 @@ import { findPrograms } from '../testbed/monitoring/programs.ts'
  * most often.
  */
 const [warmUpSeconds, measuredSeconds] = [Number(process.argv[2] ?? 300), 60]
-const files = { '1.8.0': resolve('test/fixtures/rules/1.8.0-full.yaml'), now: resolve('alerts/kafka-ha.rules.yaml') }
+const files = ['alerts/kafka-ha.rules.yaml', ...process.argv.slice(3)]
 
 interface RuleFile {
   readonly groups: readonly { rules: readonly { expr: string; annotations?: Record<string, string> }[] }[]
 }
 
-for (const [name, file] of Object.entries(files)) {
+for (const file of files) {
   const rules = (parse(readFileSync(file, 'utf8'), { merge: true, maxAliasCount: -1 }) as RuleFile).groups.flatMap(
     (group) => group.rules,
   )
@@ -32,7 +35,7 @@ for (const [name, file] of Object.entries(files)) {
   const annotations = rules.flatMap((rule) => Object.values(rule.annotations ?? {}))
   const queries = annotations.join('').match(/\bquery\b/g)?.length
   console.log(
-    `${name}: ${readFileSync(file).length} bytes, ${rules.length} rules, median expression ${lengths[lengths.length >> 1]} characters, ${queries} queries in annotations`,
+    `${file}: ${readFileSync(file).length} bytes, ${rules.length} rules, median expression ${lengths[lengths.length >> 1]} characters, ${queries} queries in annotations`,
   )
 }
 
@@ -49,7 +52,7 @@ async function evaluationSeconds(prometheus: string): Promise<number> {
   return [...series.values()].find(({ name }) => name === 'prometheus_rule_evaluation_duration_seconds_sum')?.value ?? 0
 }
 
-/** Both sets of rules run at the same time, each in its own Prometheus, on the same healthy clusters. */
+/** All rule files run at the same time, each in its own Prometheus, on the same healthy clusters. */
 async function compare(title: string, clusters: number, partitions: number): Promise<void> {
   const text = expositionOf(partitions)
   const server = createServer((request, response) =>
@@ -63,15 +66,15 @@ async function compare(title: string, clusters: number, partitions: number): Pro
   }))
   const root = mkdtempSync(join(tmpdir(), 'bench-rules-'))
   const running = await Promise.all(
-    Object.entries(files).map(async ([name, file]) => {
-      const directory = join(root, name)
+    files.map(async (file, i) => {
+      const directory = join(root, String(i))
       mkdirSync(directory)
       const monitoring = await startMonitoring({
         directory,
         exporters: [],
         jobs: [{ job_name: 'kafka-ha', static_configs }],
         every: '15s',
-        ruleFile: file,
+        ruleFile: resolve(file),
         programs: { ...findPrograms(), alertmanager: undefined },
       })
       if (monitoring === undefined) throw new Error('Prometheus is not installed')
@@ -83,9 +86,8 @@ async function compare(title: string, clusters: number, partitions: number): Pro
     await sleep(warmUpSeconds * 1_000)
     const before = await spent()
     await sleep(measuredSeconds * 1_000)
-    const [released = 0, now = 0] = (await spent()).map((seconds, i) => 1_000 * (seconds - (before[i] ?? 0)))
-    const ratio = (now / released).toFixed(2)
-    console.log(`${title}: ${now.toFixed(0)} ms a minute, 1.0.0 ${released.toFixed(0)} ms, ratio ${ratio}`)
+    for (const [i, seconds] of (await spent()).entries())
+      console.log(`${title}, ${files[i]}: ${(1_000 * (seconds - (before[i] ?? 0))).toFixed(0)} ms a minute`)
   } finally {
     await Promise.all(running.map((monitoring) => monitoring.stop()))
     server.close().closeAllConnections()

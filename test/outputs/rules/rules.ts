@@ -18,9 +18,6 @@ export const ruleFile = fileURLToPath(new URL('kafka-ha.rules.yaml', alerts))
 export const plainRuleFile = fileURLToPath(new URL('plain/kafka-ha.rules.yaml', alerts))
 export const lagExportersFile = fileURLToPath(new URL('lag-exporters.rules.yaml', alerts))
 export const canarySloFile = fileURLToPath(new URL('canary-slo.rules.yaml', alerts))
-const fixture = (name: string): string => fileURLToPath(new URL(`../../fixtures/rules/${name}.yaml`, import.meta.url))
-export const fullRulesOf180 = fixture('1.8.0-full')
-export const plainRulesOf180 = fixture('1.8.0-plain')
 
 export interface Recording {
   readonly record: string
