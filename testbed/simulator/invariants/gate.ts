@@ -110,9 +110,11 @@ export function* deadBrokerIsShown(moment: Moment): Iterable<Objection> {
     if (process !== 'down' || !wasKilled || !isKnown || cluster.now - since < bounds.exitMs) continue
     const row = rows.find((each) => each.id === id)
     if (row?.state === 'up' || status.level === 'ok') yield ['a dead broker is not shown', `${id}: ${status.summary}`]
-    const [step] = status.nextSteps
+    // A step that only waits comes after those that act.
+    const [step, ...later] = status.nextSteps
+    const isRepairLater = later.some(({ action, targets }) => action !== 'wait' && targets.includes(`${id}`))
     const isOnlySlow = (target: string): boolean => rows.some((r) => `${r.id}` === target && r.degraded === 'slow')
-    if (step?.kind === 'broker' && step.targets.length > 0 && step.targets.every(isOnlySlow))
+    if (isRepairLater && step?.kind === 'broker' && step.targets.every(isOnlySlow))
       yield ['a slow broker comes before a dead one', step.text]
   }
   if (!['ok', 'warning'].includes(status.level)) return

@@ -28,6 +28,7 @@ interface Open extends Sent {
   takenAt?: number
   /** The request waits for the cluster. */
   waiting?: Waiting
+  isAnswered?: true
 }
 
 export function isAmong(requests: Requests, request: Request): boolean {
@@ -99,12 +100,11 @@ export class BrokerServer {
       this.#lose(sent, loss, peer)
       return
     }
-    let isAnswered = false
-    const open: Open = { ...sent, respond: (body) => ((isAnswered = true), respond(body)) }
+    const open: Open = { ...sent, respond }
     const timeout = this.#faultOn('time-out-requests', request)
     if (timeout !== undefined)
       after(timeout.ms, () => {
-        if (isAnswered || !peer.isOpen || !this.broker.faults.includes(timeout)) return
+        if (open.isAnswered === true || !peer.isOpen || !this.broker.faults.includes(timeout)) return
         this.lost.push(sent)
         peer.reset()
       })
@@ -138,6 +138,7 @@ export class BrokerServer {
     if (reply === undefined) return
     if (Buffer.isBuffer(reply)) {
       this.#open.delete(open)
+      open.isAnswered = true
       open.respond(reply)
       return
     }
