@@ -2,15 +2,18 @@ name: CI
 on:
   push: { branches: [main], tags: ['v*'] }
   pull_request:
+  # GitHub disables this in a public repository after 60 days without activity: gh workflow enable ci.yml
+  schedule: [{ cron: '23 1 * * *' }]
 
 # Jobs that publish request their additional permissions themselves.
 permissions: { contents: read }
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # As a user runs it: without root, and without the tools of .ci/run.
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -21,13 +24,9 @@ jobs:
         with: { node-version: 26, cache: npm }
       - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
         with: { distribution: temurin, java-version: 25 }
-      # promtool and amtool check the rules.
-      - run: sudo scripts/apt-install.sh prometheus prometheus-alertmanager
       - run: npm ci
       - run: npm test
         env: { REQUIRE_KAFKA: '1' }
-      - run: npm run suite -- slow
-      - run: npm run suite -- long
 
   chart:
     runs-on: ubuntu-24.04
@@ -50,7 +49,7 @@ jobs:
         with: { persist-credentials: false }
       - run: node scripts/version.mjs check "$GITHUB_REF_NAME"
 
-  # Lists the steps of .ci/run: those of the gate for every change, and all of them for a release.
+  # Lists the steps of .ci/run: the gate for every change, a release's checks for a tag, and all steps each night.
   plan:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
@@ -62,8 +61,10 @@ jobs:
         with: { node-version: 26, cache: npm }
       - id: list
         shell: bash
+        env:
+          SETS: ${{ github.event_name == 'schedule' && 'gate release nightly' || github.ref_type == 'tag' && 'gate release' || 'gate' }}
         run: |
-          steps=$(.ci/run --list | jq -Rnc '[inputs | [splits(" +")] | select(env.GITHUB_REF_TYPE == "tag" or .[1] == "gate") | .[0]]')
+          steps=$(.ci/run --list | jq -Rnc '[inputs | [splits(" +")] | select(.[1] | inside(env.SETS)) | .[0]]')
           echo "steps=$steps" >>"$GITHUB_OUTPUT"
 
   ci:
@@ -82,8 +83,8 @@ jobs:
         with: { node-version: 26, cache: npm }
       - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
         with: { distribution: temurin, java-version: 25 }
-      - name: Install micromamba, with which the suites of a release install Kubernetes
-        if: startsWith(github.ref, 'refs/tags/v')
+      - name: Install micromamba, with which the steps outside the gate install Kubernetes
+        if: github.event_name == 'schedule' || github.ref_type == 'tag'
         run: |
           "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
           sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin/

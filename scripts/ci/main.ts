@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { runSteps } from './runner.ts'
-import { steps, type Step } from './steps.ts'
+import { steps, stepsOf, type Step } from './steps.ts'
 
 function refuse(problem: string): never {
   console.error(`${problem}\nSee .ci/run --help.`)
@@ -13,16 +13,17 @@ function parse() {
   const flag = { type: 'boolean', default: false } as const
   try {
     return parseArgs({
-      options: { all: flag, resume: flag, list: flag, only: { type: 'string', multiple: true } },
+      options: { all: flag, nightly: flag, resume: flag, list: flag, only: { type: 'string', multiple: true } },
     }).values
   } catch (error) {
     refuse(error instanceof Error ? error.message : String(error))
   }
 }
 
-function choose({ all, only }: ReturnType<typeof parse>): readonly Step[] {
-  if (only === undefined) return steps.filter((step) => all || step.in === 'gate')
-  if (all) refuse('give either --all or --only')
+function choose({ all, nightly, only }: ReturnType<typeof parse>): readonly Step[] {
+  if ([all, nightly, only !== undefined].filter(Boolean).length > 1)
+    refuse('give only one of --all, --nightly and --only')
+  if (only === undefined) return stepsOf(nightly ? 'nightly' : all ? 'release' : 'gate')
   const names = only.flatMap((list) => list.split(','))
   for (const name of names) if (!steps.some((step) => step.name === name)) refuse(`unknown step "${name}": see --list`)
   return steps.filter(({ name }) => names.includes(name))
@@ -36,7 +37,7 @@ function prepare(program: string, ...args: readonly string[]): void {
 
 const options = parse()
 const chosen = choose(options)
-if (options.list) for (const step of steps) console.log(`${step.name.padEnd(24)}${step.in.padEnd(6)}${step.about}`)
+if (options.list) for (const step of steps) console.log(`${step.name.padEnd(24)}${step.in.padEnd(9)}${step.about}`)
 else {
   prepare('.ci/install', ...(chosen.some(({ needsRoot }) => needsRoot) ? ['--all'] : []))
   const hasPassed = await runSteps(chosen, {

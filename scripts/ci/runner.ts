@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
+  appendFileSync,
   closeSync,
   existsSync,
   mkdirSync,
@@ -28,6 +29,9 @@ interface Result {
   readonly hasPassed: boolean
   readonly line: string
   readonly details: readonly string[]
+  readonly seconds: number
+  /** Of the step's processes. It depends less on the machine's load than the elapsed time does. */
+  readonly cpuSeconds: number
 }
 
 /** The part of the testbed's port range that a step may use. */
@@ -35,6 +39,7 @@ type Ports = 'lower' | 'upper' | 'all'
 
 const maxFailuresShown = 10
 const outputLinesShown = 30
+const timesFile = '.ci/results/times.tsv'
 
 const directoryOf = ({ name }: Step): string => join('.ci/results', name)
 const passFileOf = (step: Step): string => join(directoryOf(step), 'passed')
@@ -55,6 +60,7 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
       console.log(`== ${step.name} runs; see ${join(directoryOf(step), 'output.txt')}`)
       const result = await runStep(step, ports)
       console.log(`== ${result.line}`)
+      recordTimes(step, result)
       // Compare the files' times and not their content, because the step may have tested a change that has been undone
       // since.
       const haveChanged = sourcesOf(step, timesAtStart) !== sourcesOf(step, fingerprints('times'))
@@ -79,7 +85,10 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
   console.log('')
   for (const step of steps) console.log(results.get(step)?.line ?? `${step.name} has passed before on these sources`)
   const failed = [...results.values()].filter(({ hasPassed }) => !hasPassed).length
-  console.log(`== ${steps.length - failed} of ${steps.length} steps passed, in ${durationSince(0)}`)
+  const cpuSeconds = [...results.values()].reduce((sum, result) => sum + result.cpuSeconds, 0)
+  console.log(
+    `== ${steps.length - failed} of ${steps.length} steps passed, in ${timesText(secondsSince(0), cpuSeconds)}`,
+  )
   return failed === 0
 }
 
@@ -98,11 +107,12 @@ async function runStep(step: Step, ports: Ports): Promise<Result> {
   writeFileSync(join(directory, 'output.txt'), output)
   const report = step.hasReport ? readReport(join(directory, 'report.json')) : undefined
   const failures = report?.failures ?? []
-  const took = durationSince(startedAt)
+  const times = { seconds: secondsSince(startedAt), cpuSeconds: cpuSecondsIn(join(directory, 'cpu.txt')) }
+  const took = timesText(times.seconds, times.cpuSeconds)
   if (exit === 0 && failures.length === 0) {
     rmSync(problems)
     const tests = report === undefined ? '' : `, tests: ${report.passed}`
-    return { hasPassed: true, line: `${step.name} passed in ${took}${tests}`, details: [] }
+    return { hasPassed: true, line: `${step.name} passed in ${took}${tests}`, details: [], ...times }
   }
   const details = [
     ...(report?.hasFailedTest === true ? [] : output.trimEnd().split('\n').slice(-outputLinesShown)),
@@ -112,14 +122,15 @@ async function runStep(step: Step, ports: Ports): Promise<Result> {
     ...failures.slice(0, maxFailuresShown),
   ]
   writeFileSync(problems, `${details.join('\n')}\n`)
-  return { hasPassed: false, line: `${step.name} FAILED after ${took}; evidence: ${directory}/`, details }
+  return { hasPassed: false, line: `${step.name} FAILED after ${took}; evidence: ${directory}/`, details, ...times }
 }
 
 async function execute({ command, hasReport }: Step, directory: string, ports: Ports): Promise<number | string> {
   // An absolute path, because a step may run in a copy of the working tree.
   const reporters = '--reporter=default --reporter=json --outputFile.json="$TESTBED_EVIDENCE/report.json"'
-  // The trap keeps the shell alive after SIGTERM, so that `timeout` goes on to kill whatever has not exited.
-  const script = `trap 'sleep 60' TERM; ${command} ${hasReport ? reporters : ''}`
+  // The first trap keeps the shell alive after SIGTERM, so that `timeout` goes on to kill whatever has not exited.
+  const traps = `trap 'sleep 60' TERM; trap 'times >"$TESTBED_EVIDENCE/cpu.txt"' EXIT`
+  const script = `${traps}; ${command} ${hasReport ? reporters : ''}`
   const output = openSync(join(directory, 'output.txt'), 'w')
   // `timeout` signals all processes of the step: at the deadline, and through `setpriv` when this process is killed.
   const guards = ['--pdeathsig=TERM', 'timeout', '--kill-after=20s', `${deadlineMinutes}m`]
@@ -133,7 +144,21 @@ async function execute({ command, hasReport }: Step, directory: string, ports: P
   return child.exitCode ?? child.signalCode ?? 'unknown'
 }
 
-function durationSince(startedAt: number): string {
-  const seconds = Math.round((performance.now() - startedAt) / 1_000)
-  return `${Math.floor(seconds / 60)} min ${seconds % 60} s`
+const secondsSince = (startedAt: number): number => Math.round((performance.now() - startedAt) / 1_000)
+
+/** Sums the output of bash's `times`, such as `1m2.5s 0m0.3s`. A shell that was killed has written none. */
+function cpuSecondsIn(file: string): number {
+  const times = [...(existsSync(file) ? readFileSync(file, 'utf8') : '').matchAll(/(\d+)m(\d+)[.,](\d+)s/g)]
+  return Math.round(times.reduce((sum, [, min, whole, part]) => sum + 60 * Number(min) + Number(`${whole}.${part}`), 0))
+}
+
+function timesText(seconds: number, cpuSeconds: number): string {
+  const text = (total: number): string => `${Math.floor(total / 60)} min ${total % 60} s`
+  return `${text(seconds)} (CPU ${text(cpuSeconds)})`
+}
+
+function recordTimes(step: Step, { hasPassed, seconds, cpuSeconds }: Result): void {
+  if (!existsSync(timesFile)) writeFileSync(timesFile, 'ended\tstep\tset\truns\tpassed\tseconds\tcpu_seconds\n')
+  const row = [new Date().toISOString(), step.name, step.in, step.runs, hasPassed, seconds, cpuSeconds]
+  appendFileSync(timesFile, `${row.join('\t')}\n`)
 }

@@ -1,8 +1,14 @@
 /** The steps of .ci/run. They start in this order. Keep a step under 15 minutes on two cores. */
 
+/** Each set includes the ones before it. The gate aims at 12 minutes on two cores, and a release's checks at 90. */
+export const sets = ['gate', 'release', 'nightly'] as const
+
+export type StepSet = (typeof sets)[number]
+
 export interface Step {
   readonly name: string
-  readonly in: 'gate' | 'all'
+  /** The smallest set that has the step. */
+  readonly in: StepSet
   /** Two `paired` steps run at a time. The others follow, one at a time: they rebuild dist/, share tools, or judge times. */
   readonly runs: 'paired' | 'alone'
   readonly about: string
@@ -42,73 +48,81 @@ const long = (paths: string): Work =>
     'long',
     paths.split(' ').map((path) => `test/${path}`),
   )
+const simulator = (names: string): Work => long(names.replaceAll(/\S+/g, 'suites/simulator/$&.long'))
 const drills = (set: string): Work => tests(`DRILLS=${set} npm run suite -- drills`)
+const trial = (args: string): Work => shell(`npm run trial -- ${args}`)
 const integration = (names: string): Work => root(named('integration', names))
 const kubernetes = (names: string): Work => root(named('kubernetes', names))
 
 // prettier-ignore
 const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: string, Work])[] = [
-  ['test',                  'gate', 'paired', 'npm test, in a path with spaces',           manual(tests('scripts/ci/in-copy.sh npm test --'))],
-  ['drills-zookeeper',      'gate', 'paired', 'real failures with ZooKeeper',              drills('zookeeper')],
-  ['slow',                  'gate', 'paired', 'slower tests, and those that need tools',   manual(suite('slow'))],
-  ['drills-kraft',          'gate', 'paired', 'real failures with KRaft',                  drills('kraft')],
-  ['simulator',             'gate', 'paired', 'simulated faults',                          long('suites/simulator/')],
-  ['recordings',            'gate', 'paired', 'replays of real outages',                   long('suites/recordings/')],
-  ['browser',               'gate', 'paired', 'the pages in Chromium',                     suite('browser')],
-  ['lint',                  'gate', 'paired', 'the linter and the formatter',              manual(shell('npm run lint'))],
-  ['types',                 'gate', 'paired', 'the type check',                            shell('npm run typecheck')],
+  ['test',                  'gate',    'paired', 'npm test, in a path with spaces',            manual(tests('scripts/ci/in-copy.sh npm test --'))],
+  ['slow',                  'gate',    'paired', 'slower tests, and those that need tools',    manual(suite('slow'))],
+  ['simulator',             'gate',    'paired', 'stories of the simulated world',             simulator('simulator detection')],
+  ['recordings',            'gate',    'paired', 'replays of real outages',                    long('suites/recordings/')],
+  ['browser',               'gate',    'paired', 'the pages in Chromium',                      suite('browser')],
+  ['lint',                  'gate',    'paired', 'the linter and the formatter',               manual(shell('npm run lint'))],
+  ['types',                 'gate',    'paired', 'the type check',                             shell('npm run typecheck')],
 
-  ['consumers',             'all',  'alone',  'real consumers, broken and healthy',        suite('consumers')],
-  ['nights',                'all',  'alone',  'random real faults, judged by clients',     suite('night')],
-  ['rules',                 'all',  'paired', 'rules and dashboards, with promtool',       long('outputs/rules/ suites/dashboards/')],
-  ['long-inputs',           'all',  'paired', 'subcommands, logs and fuzzing',             long('collect/ commands/ suites/fuzz/ tooling/')],
-  ['long-engine',           'all',  'paired', 'verdicts, and simulated consumers',         long('engine/ suites/consumers/')],
-  ['long-outputs',          'all',  'paired', 'incidents, alerts, pages, the state file',  long('answers/ outputs/alerts/ outputs/metrics/ outputs/state-file/ outputs/web/')],
-  ['services',              'all',  'paired', 'mocks of managed services',                 suite('services')],
-  ['drills-reference',      'all',  'paired', 'lost brokers on Kafka 2.6',                 drills('reference')],
-  ['drills-ensemble',       'all',  'paired', 'ZooKeeper paused, cut off or lost',         root(drills('ensemble'))],
-  ['drills-operations',     'all',  'paired', 'pauses, elections and reassignments',       root(drills('operations'))],
-  ['drills-causes',         'all',  'paired', 'the causes and costs of failovers',         root(drills('causes'))],
-  ['drills-controllers',    'all',  'paired', 'further failures with KRaft',               root(drills('controllers'))],
-  ['drills-topics',         'all',  'paired', "a topic's page and its availability",       drills('topics')],
-  ['drills-degraded',       'all',  'paired', 'brokers that respond and do not work',      root(drills('degraded'))],
-  ['drills-harm',           'all',  'paired', "requests that hold a broker's threads",     root(shell('npm run trial -- harm last-broker hung-disk --arms one,late'))],
-  ['drills-config-lock',    'all',  'paired', "a held lock on a broker's configs",         root(shell('npm run trial -- harm config-lock --arms late'))],
-  ['drills-authorizer',     'all',  'paired', 'an authorizer that is slow for each topic', shell('npm run trial -- harm slow-authorizer')],
-  ['overload-zookeeper',    'all',  'paired', 'overloaded brokers on Kafka 2.6',           shell('npm run trial -- overload zookeeper-one zookeeper-all')],
-  ['overload-kraft',        'all',  'paired', 'overloaded brokers with KRaft',             shell('npm run trial -- overload kraft-one kraft-all secured')],
-  ['drills-lost-request',   'all',  'paired', 'lost requests to a healthy broker',         shell('npm run trial -- lost-request')],
-  ['disks-ahead',           'all',  'paired', 'a filling disk pages, harmless ones do not', root(shell('npm run trial -- disks ahead'))],
-  ['disks-crash',           'all',  'paired', 'the steps after disks have filled up',      root(shell('npm run trial -- disks crash late'))],
-  ['repair-zookeeper',      'all',  'paired', 'following the steps repairs Kafka 2.6',     root(shell('npm run trial -- repair'))],
-  ['repair-kraft',          'all',  'paired', 'following the steps repairs KRaft',         root(shell('npm run trial -- repair --kraft'))],
-  ['own-connections',       'all',  'paired', "only the exporter's connections fail",      root(shell('npm run trial -- own-connections --minutes 4'))],
-  ['warnings-kraft',        'all',  'paired', 'faults that build up, with KRaft',          shell('npm run trial -- early-warnings')],
-  ['warnings-zookeeper',    'all',  'paired', 'faults that build up, with ZooKeeper',      shell('npm run trial -- early-warnings --deployment --kafka 2.6.0')],
-  ['pauses-kraft',          'all',  'paired', 'a broker keeps pausing, with KRaft',        root(shell('npm run trial -- recurring pauses:6:20 pauses:3:10'))],
-  ['flaps-kraft',           'all',  'paired', 'a link flaps, or is lossy, with KRaft',     root(shell('npm run trial -- recurring flaps:6:20 loss:20'))],
-  ['lookalikes-kraft',      'all',  'paired', 'MTU, own loss and rolls, with KRaft',       root(shell('npm run trial -- recurring mtu own-loss:30 none rolls:2 --seconds 140'))],
-  ['pauses-zookeeper',      'all',  'paired', 'a broker keeps pausing, with ZooKeeper',    root(shell('npm run trial -- recurring pauses:6:20 pauses:3:10 --kafka 2.6.0'))],
-  ['flaps-zookeeper',       'all',  'paired', 'a link flaps, or is lossy, with ZooKeeper', root(shell('npm run trial -- recurring flaps:6:20 loss:20 --kafka 2.6.0'))],
-  ['lookalikes-zookeeper',  'all',  'paired', 'MTU, own loss and rolls, with ZooKeeper',   root(shell('npm run trial -- recurring mtu own-loss:30 none rolls:2 --seconds 140 --kafka 2.6.0'))],
-  ['integration-security',  'all',  'paired', 'TLS, authentication and addresses',         manual(integration('addresses ca-files certificates connections controller-listener hostile java-parsers kerberos logins named secured'))],
-  ['integration-zookeeper', 'all',  'paired', 'ZooKeeper, and the migration to KRaft',     integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],
-  ['integration-alerts',    'all',  'paired', 'alerts and consumer groups',                integration('alerts groups')],
-  ['integration-lag',       'all',  'paired', 'the alerts on consumer lag',                integration('lag-alert')],
-  ['integration-routing',   'all',  'paired', "the guide's Alertmanager route",            manual(integration('one-incident'))],
-  ['integration-kafka4',    'all',  'paired', 'the features of Kafka 4',                   integration('kafka4')],
-  ['integration-tiered',    'all',  'paired', 'tiered storage',                            integration('tiered')],
-  ['integration-features',  'all',  'alone',  'the canary, settings and other servers',    integration('canary failover-test other-servers settings')],
-  ['integration-checks',    'all',  'paired', 'check, logs and the testbed',               integration('check check-fixes log-faults log-rotation logs testbed')],
-  ['sidecars',              'all',  'paired', 'exit causes through sidecars',              root(shell('npm run trial -- sidecars'))],
-  ['integration-packages',  'all',  'alone',  'packages, upgrades and a fleet',            manual(integration('archive fleet installed package upgrades'))],
-  ['chart',                 'all',  'alone',  'the rendered Helm chart',                   manual(root(suite('chart')))],
-  ['workflows',             'all',  'alone',  'the GitHub workflows, with actionlint',     root(shell('eval "$(scripts/chart-tools.sh)" && actionlint'))],
-  ['kubernetes-chart',      'all',  'alone',  'the chart on a real control plane',         kubernetes('chart lease pending-replica upgrades')],
-  ['kubernetes-drains',     'all',  'alone',  'node drains',                               manual(kubernetes('drains public-reports'))],
-  ['kubernetes-sequences',  'all',  'alone',  'random drains, and drains of real brokers', kubernetes('real-kafka sequences')],
-  ['kubernetes-logs',       'all',  'alone',  'why the pods of real brokers died',         kubernetes('pod-logs')],
-  ['image',                 'all',  'alone',  'the images, built and run with buildah',    root(shell('npm run suite -- image'))],
+  ['faults-broker',         'release', 'paired', 'a broker pauses, or cannot start',           trial('faults pause pauses failed-starts failed-disk')],
+  ['stories-fixed',         'release', 'paired', 'the stories that once failed',               simulator('fixed-stories check-beside own-connections incidents report-judge')],
+  ['stories-random',        'release', 'paired', 'more random stories',                        trial('simulate --stories 150 --seed 1001')],
+  ['rules',                 'release', 'paired', 'rules and dashboards, with promtool',        long('outputs/rules/ suites/dashboards/')],
+  ['faults-requests',       'release', 'paired', 'slow, lost and refused requests',            trial('faults overload slow-authorizer lost-request own-connection')],
+  ['long-inputs',           'release', 'paired', 'subcommands, logs and fuzzing',              long('collect/ commands/ suites/fuzz/ tooling/')],
+  ['drills-zookeeper',      'release', 'paired', 'real failures with ZooKeeper',               drills('zookeeper')],
+  ['long-engine',           'release', 'paired', 'verdicts, and simulated consumers',          long('engine/ suites/consumers/')],
+  ['drills-kraft',          'release', 'paired', 'real failures with KRaft',                   drills('kraft')],
+  ['long-outputs',          'release', 'paired', 'incidents, alerts, pages, the state file',   long('answers/ outputs/alerts/ outputs/metrics/ outputs/state-file/ outputs/web/')],
+  ['drills-reference',      'release', 'paired', 'stopped and cut-off nodes on Kafka 2.6',     root(drills('reference'))],
+  ['services',              'release', 'paired', 'mocks of managed services',                  long('suites/services/')],
+  ['drills-degraded',       'release', 'paired', 'brokers that respond and do not work',       root(drills('degraded'))],
+  ['drills-losses',         'release', 'paired', 'an unclean election, and a full disk',       root(drills('losses'))],
+  ['harm',                  'release', 'paired', "a hung disk holds a broker's threads",       root(trial('harm hung-disk --arms one'))],
+  ['integration-security',  'release', 'paired', 'TLS, authentication and addresses',          manual(integration('addresses ca-files certificates connections controller-listener hostile java-parsers kerberos logins named secured'))],
+  ['consumers',             'release', 'alone',  'real consumers, broken and healthy',         suite('consumers')],
+  ['nights',                'release', 'alone',  'random real faults, judged by clients',      suite('night')],
+  ['integration-packages',  'release', 'alone',  'packages, upgrades and a fleet',             manual(integration('archive fleet installed package upgrades'))],
+  ['chart',                 'release', 'alone',  'the rendered Helm chart',                    manual(root(suite('chart')))],
+  ['workflows',             'release', 'alone',  'the GitHub workflows, with actionlint',      root(shell('eval "$(scripts/chart-tools.sh)" && actionlint'))],
+  ['kubernetes-drains',     'release', 'alone',  'node drains',                                manual(kubernetes('drains public-reports'))],
+  ['image',                 'release', 'alone',  'the images, built and run with buildah',     root(shell('npm run suite -- image'))],
+
+  ['stories-new',           'nightly', 'paired', 'random stories with the seeds of the day',   trial('simulate --stories 250 --seed "$(date +%y%j)000"')],
+  ['services-full',         'nightly', 'paired', 'each service mock, for ten minutes',         suite('services')],
+  ['drills-ensemble',       'nightly', 'paired', 'the rest of the reference test',             root(drills('ensemble'))],
+  ['drills-operations',     'nightly', 'paired', 'pauses, elections and reassignments',        root(drills('operations'))],
+  ['drills-causes',         'nightly', 'paired', 'frozen metadata, and causes of failovers',   root(drills('causes'))],
+  ['drills-controllers',    'nightly', 'paired', 'further failures with KRaft',                root(drills('controllers'))],
+  ['drills-topics',         'nightly', 'paired', "a topic's page and its availability",        drills('topics')],
+  ['drills-replication',    'nightly', 'paired', 'brokers that cannot replicate',              root(drills('replication'))],
+  ['faults-zookeeper',      'nightly', 'paired', 'pauses and overload with ZooKeeper',         trial('faults pauses overload own-connection --kafka 2.6.0')],
+  ['harm-zookeeper',        'nightly', 'paired', 'threads that wait for ZooKeeper',            trial('harm last-broker no-zookeeper --arms one,starts')],
+  ['harm-locks',            'nightly', 'paired', 'threads that wait for a lock',               root(trial('harm hung-disk hung-leader config-lock --arms late --kafka 3.9.1'))],
+  ['harm-authorizer',       'nightly', 'paired', 'threads that wait for an authorizer',        trial('harm slow-authorizer')],
+  ['links-kraft',           'nightly', 'paired', 'a link flaps, or is lossy, with KRaft',      root(trial('bad-links flaps:6:20 loss:20'))],
+  ['links-zookeeper',       'nightly', 'paired', 'a link flaps, or is lossy, with ZooKeeper',  root(trial('bad-links flaps:6:20 loss:20 --kafka 2.6.0'))],
+  ['links-lookalikes',      'nightly', 'paired', "a wrong MTU, and the exporter's own loss",   root(trial('bad-links mtu own-loss:30 --seconds 140'))],
+  ['disks-ahead',           'nightly', 'paired', 'a filling disk pages, harmless ones do not', root(trial('disks ahead'))],
+  ['disks-crash',           'nightly', 'paired', 'the steps after disks have filled up',       root(trial('disks crash late'))],
+  ['repair-zookeeper',      'nightly', 'paired', 'following the steps repairs Kafka 2.6',      root(trial('repair'))],
+  ['repair-kraft',          'nightly', 'paired', 'following the steps repairs KRaft',          root(trial('repair --kraft'))],
+  ['warnings-kraft',        'nightly', 'paired', 'faults that build up, with KRaft',           trial('early-warnings')],
+  ['warnings-zookeeper',    'nightly', 'paired', 'faults that build up, with ZooKeeper',       trial('early-warnings --deployment --kafka 2.6.0')],
+  ['sidecars',              'nightly', 'paired', 'exit causes through sidecars',               root(trial('sidecars'))],
+  ['workloads',             'nightly', 'paired', 'real load raises no false alarm',            trial('nights --workloads bursts+transactions+reassignment --minutes 5 --canary on --out "$TESTBED_EVIDENCE"')],
+  ['messages',              'nightly', 'paired', 'what reaches a pager and a chat',            trial('alerts two-faults')],
+  ['integration-zookeeper', 'nightly', 'paired', 'ZooKeeper, and the migration to KRaft',      integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],
+  ['integration-groups',    'nightly', 'paired', 'consumer groups, and the dashboard',         integration('dashboard groups')],
+  ['integration-lag',       'nightly', 'paired', 'the alerts on consumer lag',                 integration('lag-alert')],
+  ['integration-routing',   'nightly', 'paired', "the guide's Alertmanager route",             manual(integration('one-incident'))],
+  ['integration-kafka4',    'nightly', 'paired', 'the features of Kafka 4',                    integration('kafka4')],
+  ['integration-tiered',    'nightly', 'paired', 'tiered storage',                             integration('tiered')],
+  ['integration-checks',    'nightly', 'paired', 'check, logs and the testbed',                integration('check check-fixes log-faults log-rotation logs testbed')],
+  ['integration-features',  'nightly', 'alone',  'the canary, settings and other servers',     integration('canary failover-test other-servers settings')],
+  ['kubernetes-chart',      'nightly', 'alone',  'the chart on a real control plane',          kubernetes('chart lease pending-replica upgrades')],
+  ['kubernetes-sequences',  'nightly', 'alone',  'random drains, and drains of real brokers',  kubernetes('real-kafka sequences')],
+  ['kubernetes-logs',       'nightly', 'alone',  'why the pods of real brokers died',          kubernetes('pod-logs')],
 ]
 
 export const steps: readonly Step[] = table.map(([name, set, runs, about, work]) => ({
@@ -118,3 +132,6 @@ export const steps: readonly Step[] = table.map(([name, set, runs, about, work])
   about,
   ...work,
 }))
+
+export const stepsOf = (set: StepSet): readonly Step[] =>
+  steps.filter((step) => sets.indexOf(step.in) <= sets.indexOf(set))

@@ -100,6 +100,22 @@ it.each([
   expect(await run(steps)).toMatchObject({ code: 0, ran })
 })
 
+it("appends each step's times, with the CPU time of its child processes", async () => {
+  const burnsCpu = `'${process.execPath}' -e 'while (process.cpuUsage().user < 1e6);'`
+  await run([step('busy', burnsCpu), step('broken', 'exit 3', { in: 'nightly' })])
+  await run([step('idle')])
+  const [header, ...rows] = read('.ci/results/times.tsv')
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.split('\t'))
+  expect(header).toEqual(['ended', 'step', 'set', 'runs', 'passed', 'seconds', 'cpu_seconds'])
+  expect(rows.map(([, name, set, , passed, , cpu]) => [name, set, passed, Number(cpu) > 0])).toEqual([
+    ['busy', 'gate', 'true', true],
+    ['broken', 'nightly', 'false', false],
+    ['idle', 'gate', 'true', false],
+  ])
+})
+
 it('records no pass if the sources change during the step, even if they change back', async () => {
   await run([step('a', 'echo second >src/a.ts; printf first >src/a.ts')])
   expect(await run([step('a')])).toMatchObject({ ran: 'a' })

@@ -2,14 +2,15 @@ import { readFileSync } from 'node:fs'
 import { globSync } from 'tinyglobby'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { deadlineMinutes, steps } from '../../../scripts/ci/steps.ts'
+import { deadlineMinutes, steps, stepsOf as stepsOfSet } from '../../../scripts/ci/steps.ts'
 import { tasks } from '../../../scripts/tasks.ts'
+import { cases } from '../../../testbed/trials/faults/cases.ts'
 import { SETS } from '../testbed/drills/plan.ts'
 
 const inCommands = (pattern: RegExp): string[] => steps.flatMap(({ command }) => pattern.exec(command)?.[1] ?? [])
 
 describe.each([
-  ['long', ['test/**/*.long.test.ts', '!test/suites/services/*']],
+  ['long', ['test/**/*.long.test.ts']],
   ['integration', ['test/suites/integration/*.test.ts', '!**/{real-cluster,drills,night,consumers}.test.ts']],
   ['kubernetes', ['test/suites/integration/kubernetes/*.test.ts']],
 ])('the suite %s', (suite, patterns) => {
@@ -30,6 +31,21 @@ describe.each([
     )
     expect(readers.filter((file) => stepsOf(file)[0]?.readsManual !== true)).toEqual([])
   })
+})
+
+it('has each set in the next one, and every step in the nightly run', () => {
+  const [gate, release] = [stepsOfSet('gate'), stepsOfSet('release')]
+  expect(gate.map(({ name }) => name)).toEqual(
+    expect.arrayContaining(['test', 'simulator', 'browser', 'lint', 'types']),
+  )
+  expect(release).toEqual(expect.arrayContaining([...gate]))
+  expect(release.filter((step) => step.in === 'nightly')).toEqual([])
+  expect(stepsOfSet('nightly')).toEqual(steps)
+})
+
+it('plays every case of the trial faults for a release', () => {
+  const played = stepsOfSet('release').flatMap(({ command }) => /-- faults (.*)/.exec(command)?.[1]?.split(' ') ?? [])
+  expect(played.sort()).toEqual(Object.keys(cases).sort())
 })
 
 it('runs each set of drills once', () => {

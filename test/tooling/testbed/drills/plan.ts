@@ -16,20 +16,26 @@ export const QUICK: ClusterPlan = { kafka: '3.9.1', drills: ['C'] }
 export const SETS: Readonly<Record<string, readonly ClusterPlan[]>> = {
   zookeeper: [{ kafka: '3.9.1', drills: ['E', 'CAUSES', 'MAY-STOP', 'STATE-FILE'] }],
   kraft: [{ kafka: '4.4.0', drills: ['KRAFT-KILL', 'MAY-STOP'] }],
-  // The reference test on its own Kafka version. B and C keep its 18 s session timeout; most others use less to save time.
+  // The reference test on its own Kafka version. B keeps its 18 s session timeout; most others use less to save time.
   reference: [
-    { kafka: '2.6.0', drills: ['B', 'C'] },
-    { kafka: '2.6.0', drills: ['D', 'E', 'F', 'CALM', 'MINISR', 'LATE'], flags: sessions(9000) },
+    { kafka: '2.6.0', drills: ['B'] },
+    { kafka: '2.6.0', drills: ['H', 'I', 'ZOMBIE'], flags: sessions(12_000) },
+  ],
+  losses: [{ kafka: '3.9.1', drills: ['ELECTION-LOSS', 'FULL-DISK'] }],
+  // `npm run trial -- drill degraded` runs these faults on every version, with and without the canary.
+  degraded: [{ kafka: '4.4.0', drills: ['HUNG-DISK', 'ISOLATED'], flags: ['--canary', 'on'] }],
+  replication: [
+    { kafka: '3.9.1', drills: ['NO-FETCH', 'THROTTLE'] },
+    { kafka: '4.4.0', drills: ['WRONG-ADDRESS'], flags: ['--canary', 'on'] },
   ],
   ensemble: [
-    { kafka: '2.6.0', drills: ['E-PAUSE'] },
+    { kafka: '2.6.0', drills: ['C', 'E-PAUSE'] },
+    { kafka: '2.6.0', drills: ['D', 'E', 'F', 'CALM', 'MINISR', 'LATE'], flags: sessions(9000) },
     { kafka: '2.6.0', drills: ['G'], flags: [...sessions(9000), '--whitelist', 'all'] },
-    { kafka: '2.6.0', drills: ['H', 'I', 'ZOMBIE'], flags: sessions(12_000) },
-    { kafka: '3.9.1', drills: ['NOZK-CONFIGS', 'FACT2'] },
   ],
-  operations: [{ kafka: '3.9.1', drills: ['PAUSE', 'REASSIGN', 'CHANGES', 'ELECTIONS', 'ELECTION-LOSS'] }],
+  operations: [{ kafka: '3.9.1', drills: ['PAUSE', 'REASSIGN', 'CHANGES', 'ELECTIONS'] }],
   causes: [
-    { kafka: '3.9.1', drills: ['CAUSES-JOINED', 'OUTAGE-COST', 'FULL-DISK'] },
+    { kafka: '3.9.1', drills: ['FACT2'] },
     { kafka: '3.9.1', drills: ['WOKEN'] },
     { kafka: '4.4.0', drills: ['CAUSES', 'STATE-FILE'] },
   ],
@@ -43,10 +49,5 @@ export const SETS: Readonly<Record<string, readonly ClusterPlan[]>> = {
   topics: [
     { kafka: '4.4.0', drills: ['TOPIC-OWNER'] },
     { kafka: '3.9.1', drills: ['TOPIC-OWNER'] },
-  ],
-  // Each fault once. `npm run trial -- drill degraded` runs them on every version, with and without the canary.
-  degraded: [
-    { kafka: '3.9.1', drills: ['NO-FETCH', 'THROTTLE'] },
-    { kafka: '4.4.0', drills: ['HUNG-DISK', 'ISOLATED', 'WRONG-ADDRESS'], flags: ['--canary', 'on'] },
   ],
 }
