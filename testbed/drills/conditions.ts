@@ -2,9 +2,8 @@
  * The conditions that a scenario's steps wait for. They use the drill's own observations of the cluster, so that a bug
  * in the exporter cannot change the course of a scenario.
  */
-import type { Metrics } from './exposition.ts'
 import type { Metadata, Partition } from './kafka.ts'
-import type { Condition, Moment } from './scenario.ts'
+import type { Condition } from './scenario.ts'
 import { agreed, answers, controllerOf, hasMajority, leadingNode, type Truth } from './truth.ts'
 import { longest, stalledNow, STALLED_MS } from './writers.ts'
 
@@ -212,18 +211,4 @@ export function hasSingle(what: 'controller' | 'leader'): Condition {
 export function nodeOf(what: 'controller' | 'leader', truth: Truth): number {
   const isEnsemble = truth.coordinators.kind === 'zookeeper'
   return what === 'controller' && isEnsemble ? controllerOf(truth) : (leadingNode(truth) ?? -1)
-}
-
-/**
- * Checks that one source has sent at most `maxRequests` requests to one API, according to `kafka_ha_requests_total`.
- */
-export function fewRequests(act: string, labels: { source: string; api: string }, maxRequests: number): Condition {
-  const total = (at: Metrics | undefined): number =>
-    (at?.all('kafka_ha_requests_total', labels) ?? []).reduce((sum, { value }) => sum + value, 0)
-  const sent = ({ metrics, acts }: Moment): number => total(metrics) - total(acts.get(act)?.metrics)
-  return {
-    name: `at most ${maxRequests} requests ${labels.api} since ${act}`,
-    holds: (moment) => sent(moment) <= maxRequests,
-    detail: (moment) => `${sent(moment)}`,
-  }
 }

@@ -41,8 +41,6 @@ export interface DrillOptions {
   readonly sessionTimeoutMs: number
   /** How long a `calm` step takes. */
   readonly calmMs: number
-  /** The caller runs its own exporter. The drill starts none, and does not check /metrics. */
-  readonly isWatched?: boolean
   /** The exporter runs its canary. */
   readonly hasCanary?: boolean
   readonly print: (row: Row) => void
@@ -68,7 +66,6 @@ class Drill {
   #exporter: Exporter | undefined
   #second: Exporter | undefined
   /** All exporters besides the main one, including the second exporter. */
-  readonly #further: Exporter[] = []
 
   constructor(scenario: Scenario, cluster: Cluster, options: DrillOptions) {
     this.#scenario = scenario
@@ -83,7 +80,7 @@ class Drill {
     this.#session.start()
     rmSync(this.#stateFile, { force: true })
     try {
-      const hasExporter = this.#options.isWatched === true || steps.some((step) => 'exporter' in step)
+      const hasExporter = steps.some((step) => 'exporter' in step)
       if (!hasExporter) await this.#startExporter()
       for (const step of steps) await this.#step(step)
       await this.#compareFailovers()
@@ -153,7 +150,6 @@ class Drill {
     else if ('exporter' in step) await this.#startExporter()
     else if ('restartExporter' in step) await this.#restartExporter(step.restartExporter, step.as)
     else if ('secondExporter' in step) await this.#startSecond(step.secondExporter)
-    else if ('furtherExporters' in step) await this.#startFurther(step.furtherExporters)
     else if ('change' in step) await this.#during(step.change, () => step.run(cluster))
     else if ('until' in step) await this.#until(step.until)
     else if ('recorded' in step) await this.#recorded(step.recorded)
@@ -343,25 +339,12 @@ class Drill {
     this.#checks.push(...this.#session.failovers.compare(await this.#failovers()))
   }
 
-  async #startFurther(count: number): Promise<void> {
-    await this.#during(`start ${count} further exporters`, async () => {
-      for (let n = 0; n < count; n++) {
-        const exporter = await Exporter.launch(flagsOf(this.#cluster, { withoutLogs: true }))
-        this.#further.push(exporter)
-        const hasVerdict = async (): Promise<boolean> =>
-          ((await exporter.json('/api/v1/status')) as { readonly level: string }).level !== 'unknown'
-        await waitUntil('a further exporter has a verdict', hasVerdict, CLUSTER_DEADLINE_S * 1000)
-      }
-    })
-  }
-
   async #startSecond({ inNode, knows }: SecondExporter): Promise<void> {
     const { namespace } = this.#cluster.brokers.find(({ id }) => id === inNode) ?? {}
     if (inNode !== undefined && namespace === undefined) throw new Error(`node ${inNode} has no network namespace`)
     await this.#during('start a second exporter', async () => {
       const command = namespace === undefined ? undefined : ['ip', 'netns', 'exec', namespace, ...commandOf()]
       this.#second = await Exporter.launch(flagsOf(this.#cluster, { knows, withoutLogs: true }), { command })
-      this.#further.push(this.#second)
       this.#session.scrapeSecond(this.#second.url, namespace)
     })
   }
@@ -370,11 +353,10 @@ class Drill {
   async #end(): Promise<void> {
     const session = this.#session
     session.stop()
-    if (this.#further.length > 0) {
-      const exited = this.#further.filter(({ isRunning }) => !isRunning)
-      const detail = exited.flatMap(({ lastLines }) => lastLines.slice(-5)).join('\n')
-      this.#check('the further exporters run to the end', exited.length === 0, detail)
-      await Promise.all(this.#further.map((exporter) => exporter.stop()))
+    if (this.#second !== undefined) {
+      const { isRunning, exitText } = this.#second
+      this.#check('the second exporter runs to the end', isRunning, isRunning ? '' : exitText)
+      await this.#second.stop()
     }
     const exporter = this.#exporter
     // Producers that a failed step has left running would write into the next drill.

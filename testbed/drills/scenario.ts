@@ -36,7 +36,6 @@ export interface Scenario {
    * is one, because it follows no logs.
    */
   readonly failovers?: readonly ExpectedFailover[]
-  readonly costs?: readonly Cost[]
   /** Always runs after the drill, to undo anything that would prevent removing the cluster. */
   readonly cleanUp?: (cluster: Cluster) => void
 }
@@ -53,7 +52,6 @@ export type Target = Unit | `${'kafka' | 'node' | 'controller'}$${'controller' |
  * One step of a scenario.
  * - `follower`: makes this node's ZooKeeper server a follower, by a restart if needed.
  * - `secondExporter`: starts another exporter, which follows no logs and is scraped too.
- * - `furtherExporters`: starts this many more exporters, which are not scraped, and waits for their first verdicts.
  * - `until`: waits for a condition of the cluster.
  * - `recorded`: waits until the newest failover record is closed, or has this cause for these brokers.
  * - `claim`: checks a condition at this moment.
@@ -70,7 +68,6 @@ export type Step =
   | { readonly exporter: 'start' }
   | { readonly restartExporter: 'SIGTERM' | 'SIGKILL'; readonly as: string }
   | { readonly secondExporter: SecondExporter }
-  | { readonly furtherExporters: number }
   | { readonly change: string; readonly run: (cluster: Cluster) => Promise<void> }
   | { readonly until: Condition }
   | { readonly recorded: Recorded }
@@ -214,14 +211,6 @@ export interface InLogs {
   readonly never?: readonly string[]
   /** The only events whose counters may increase. */
   readonly nothingBut?: readonly string[]
-}
-
-/** `kafka_ha_topic_unwritable_seconds_total` of a topic with one partition, to which the drill writes. */
-export interface Cost {
-  readonly topic: string
-  readonly minIsr: number
-  /** The acts that begin and end the period. */
-  readonly between: readonly [since: string, until: string]
 }
 
 /** One failover record. */

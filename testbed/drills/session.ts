@@ -1,7 +1,6 @@
 /** The state of a running drill. Polls the servers, scrapes /metrics, and passes each moment to every watch. */
 import type { Cluster, Server } from '../types.ts'
 import { AnnouncedWatch, asSecond, HoldWatch, InLogsWatch, ofSecond, onSecond, ReactionWatch } from './claims.ts'
-import { CostWatch } from './costs.ts'
 import { Evidence } from './evidence.ts'
 import type { Metrics } from './exposition.ts'
 import { FailoverWatch } from './failovers.ts'
@@ -32,7 +31,7 @@ const MEMBERS_EVERY_MS = 250
 const SLOW_SCRAPES_EVERY_MS = 300
 
 function watchesOf(scenario: Scenario, sessionTimeoutMs: number, mode: Cluster['mode']): readonly Watch[] {
-  const { reactions = [], holds = [], announced = [], logs = [], costs = [] } = scenario
+  const { reactions = [], holds = [], announced = [], logs = [] } = scenario
   const second = secondExporterOf(scenario)
   const invariants = (knowsControllers: boolean): readonly Watch[] => [
     ...rules(knowsControllers).map((rule) => new RuleWatch(rule)),
@@ -45,7 +44,6 @@ function watchesOf(scenario: Scenario, sessionTimeoutMs: number, mode: Cluster['
     ...reactions.map((reaction) => on(reaction.of, new ReactionWatch(reaction))),
     ...holds.map((hold) => on(hold.of, new HoldWatch(hold))),
     ...announced.map((expiry) => new AnnouncedWatch(expiry, sessionTimeoutMs)),
-    ...costs.map((cost) => new CostWatch(cost)),
     ...invariants(true),
     ...(sharesTruth ? invariants(second.knows !== 'brokers').map(onSecond) : []),
     ...logs.filter(({ only = mode }) => only === mode).map((expected) => new InLogsWatch(expected)),

@@ -21,48 +21,6 @@ export async function activeAlerts(prometheus: string): Promise<readonly Alert[]
   return alerts.parse(await json(`${prometheus}/api/v1/alerts`)).data.alerts
 }
 
-/** A period in which one alert stayed in one state. */
-export interface AlertSpan {
-  /** Includes `alertname` and `alertstate`. */
-  readonly labels: Readonly<Record<string, string>>
-  /** First and last evaluation, in milliseconds since 1970. */
-  readonly from: number
-  readonly to: number
-}
-
-const samples = z.object({
-  data: z.object({
-    result: z.array(
-      z.object({
-        metric: z.record(z.string(), z.string()),
-        values: z.array(z.tuple([z.number(), z.string()])),
-      }),
-    ),
-  }),
-})
-
-/** The alerts that were pending or firing during the last `lastSeconds`, ordered by their start. */
-export async function alertHistory(
-  prometheus: string,
-  lastSeconds: number,
-  everySeconds: number,
-): Promise<readonly AlertSpan[]> {
-  const query = encodeURIComponent(`ALERTS[${Math.ceil(lastSeconds)}s]`)
-  const { data } = samples.parse(await json(`${prometheus}/api/v1/query?query=${query}`))
-  const spans = data.result.flatMap(({ metric, values }) => {
-    const labels = Object.fromEntries(Object.entries(metric).filter(([label]) => label !== '__name__'))
-    const found: { labels: Record<string, string>; from: number; to: number }[] = []
-    for (const [at] of values) {
-      const last = found.at(-1)
-      // Allow one and a half intervals between samples, because an evaluation may be late.
-      if (last !== undefined && at * 1_000 - last.to < everySeconds * 1_500) last.to = at * 1_000
-      else found.push({ labels, from: at * 1_000, to: at * 1_000 })
-    }
-    return found
-  })
-  return spans.sort((a, b) => a.from - b.from)
-}
-
 const answer = z.object({ data: z.object({ result: z.array(z.unknown()) }) })
 
 /** How many series an expression has now. Rejects with Prometheus' reason when it cannot be evaluated. */

@@ -1,31 +1,22 @@
-/** A real cluster with the whole alerting chain: two exporters, Prometheus, Alertmanager and a webhook receiver. */
+/** A real cluster with consumer groups, an exporter and a Prometheus that has the shipped rules: what a dashboard needs. */
 import { commitOffsets } from '../clients/client.ts'
 import { startExporter } from '../demo/exporter.ts'
 import { beginPreferred, drillCluster, type Kind } from '../drills/cluster.ts'
-import { BUILT, type Exporter } from '../exporter/exporter.ts'
+import { BUILT } from '../exporter/exporter.ts'
 import type { Cluster } from '../types.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import { seriesOf } from './alerts.ts'
-import { startAlertmanager, startMonitoring, type Monitoring } from './monitoring.ts'
+import { startMonitoring, type Monitoring } from './monitoring.ts'
 import { findPrograms, missingPrograms } from './programs.ts'
-import { startWebhook, type Webhook } from './webhook.ts'
+import { startWebhook } from './webhook.ts'
 
 /** One group for each partition of __consumer_offsets, so that every broker coordinates a group. */
 const GROUPS = ['search', 'payments', 'shipping', 'billing']
 const ORDERS = { name: 'orders', partitions: 3, replicationFactor: 3, config: { 'min.insync.replicas': '2' } }
 
-/** The webhook path under which the exporters' direct alerts arrive. */
-export const DIRECT = 'direct'
-
 export interface Site {
   readonly cluster: Cluster
   readonly monitoring: Monitoring
-  readonly webhook: Webhook
-  /** The URL of the first exporter's /metrics. */
-  readonly url: string
-  /** `start` and `stop` act on the first exporter. */
-  readonly start: () => Promise<void>
-  readonly stop: () => Promise<void>
   readonly destroy: () => Promise<void>
 }
 
@@ -47,25 +38,11 @@ export async function startSite(kind: Kind, everyS: number): Promise<Site> {
 
     const webhook = await startWebhook()
     undos.push(() => webhook.stop())
-    const direct = await startAlertmanager({ ...cluster, webhook: `${webhook.url}${DIRECT}/`, programs }, DIRECT)
-    undos.push(() => direct?.stop())
-    // Two exporters send direct alerts, as in a redundant deployment. They must not contradict each other.
-    const flags = [`--alertmanager.url=http://${direct?.address ?? ''}`, '--alert.labels=job=kafka-ha']
-    let exporter: Exporter | undefined
-    const start = async (): Promise<void> =>
-      void (exporter = await startExporter(cluster, BUILT, [...flags, `--alert.webhook=${webhook.url}${DIRECT}/plain`]))
-    const stop = async (): Promise<void> => {
-      await exporter?.stop()
-    }
-    await start()
-    undos.push(stop)
-    const url = exporter?.url ?? ''
-    // Start the second exporter last, so that the first one owns the default port and gets it back after a restart.
-    const second = await startExporter(cluster, BUILT, flags)
-    undos.push(() => second.stop())
+    const exporter = await startExporter(cluster, BUILT, [])
+    undos.push(() => exporter.stop())
     const monitoring = await startMonitoring({
       directory: cluster.directory,
-      exporters: [new URL(url).host],
+      exporters: [new URL(exporter.url).host],
       webhook: webhook.url,
       every: `${everyS}s`,
       programs,
@@ -75,7 +52,7 @@ export async function startSite(kind: Kind, everyS: number): Promise<Site> {
     const watched = 'kafka_ha_consumergroup_state and on () kafka_ha_leaderless_partitions'
     const isWatched = async (): Promise<boolean> => (await seriesOf(monitoring.prometheus, watched)) > 0
     await waitUntil('the first scrapes', isWatched, 60_000, 1_000)
-    return { cluster, monitoring, webhook, url, start, stop, destroy }
+    return { cluster, monitoring, destroy }
   } catch (error) {
     await destroy()
     throw error

@@ -14,8 +14,6 @@ const notification = z.object({ status: z.enum(['firing', 'resolved']), alerts: 
 
 export interface Delivery extends z.infer<typeof alert> {
   readonly receiver: string
-  /** The number of the notification, from 0. Alerts that arrive together share it. */
-  readonly notification: number
   /** Milliseconds since 1970. */
   readonly at: number
 }
@@ -30,11 +28,10 @@ export interface Webhook {
 
 export async function startWebhook(): Promise<Webhook> {
   const deliveries: Delivery[] = []
-  let received = 0
   const server = createServer((request, response) => {
     const receive = async (): Promise<void> => {
       const { alerts } = notification.parse(JSON.parse(await text(request)))
-      const common = { receiver: (request.url ?? '').slice(1), notification: received++, at: Date.now() }
+      const common = { receiver: (request.url ?? '').slice(1), at: Date.now() }
       deliveries.push(...alerts.map((entry) => ({ ...entry, ...common })))
     }
     receive().then(
@@ -52,20 +49,4 @@ export async function startWebhook(): Promise<Webhook> {
       server.closeAllConnections()
     },
   }
-}
-
-/** The notifications in which no alert starts firing or resolves for their receiver. */
-export function redundantNotifications(deliveries: readonly Delivery[]): readonly (readonly Delivery[])[] {
-  const known = new Map<string, string>()
-  const numbers = new Set(deliveries.map(({ notification }) => notification))
-  const notifications = [...numbers].map((number) => deliveries.filter(({ notification }) => notification === number))
-  return notifications.filter((alerts) => {
-    const hasChanged = alerts.map(({ receiver, labels, status }) => {
-      const key = JSON.stringify([receiver, labels])
-      const before = known.get(key) ?? 'resolved'
-      known.set(key, status)
-      return before !== status
-    })
-    return !hasChanged.includes(true)
-  })
 }

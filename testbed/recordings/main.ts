@@ -28,7 +28,7 @@ async function main([name = '', kind, ...args]: readonly string[]): Promise<numb
   const directory = mkdtempSync(join(tmpdir(), 'kafka-ha-recording-'))
   try {
     const [program, ...rest] = commandOf(kind, args, directory)
-    if (program === undefined || !/^[a-z][a-z\d-]*$/.test(name)) {
+    if (program === undefined || !/^([a-z]+\/)?[a-z][a-z\d-]*$/.test(name)) {
       console.log(HELP)
       return name === '--help' ? 0 : 2
     }

@@ -3,8 +3,8 @@
  * exporter.
  */
 import { fill } from '../cluster.ts'
-import { elapsed, elected, healthy, leadsNothing, serving, silent, unregistered, written } from '../conditions.ts'
-import type { Cost, ExpectedFailover, Hold, LossCause, Moment, Scenario, Shown, Step } from '../scenario.ts'
+import { elected, healthy, leadsNothing, serving, silent, unregistered } from '../conditions.ts'
+import type { ExpectedFailover, Hold, LossCause, Moment, Scenario, Shown, Step } from '../scenario.ts'
 import { SmallDisk } from '../small-disk.ts'
 import {
   ALL_PARTITIONS,
@@ -13,9 +13,6 @@ import {
   deletedTopic,
   HEALTHY_WITHOUT_LOGS,
   STARTS_HEALTHY,
-  brokerStarts,
-  healthyAgain,
-  upAgain,
 } from './claims.ts'
 
 const STARTS_WITHOUT_LOGS: Step = { ...STARTS_HEALTHY, shows: HEALTHY_WITHOUT_LOGS }
@@ -57,37 +54,6 @@ const CAUSES: Scenario = {
     { verb: 'kill', id: 2, cause: 'crash' },
     { verb: 'pause', id: 3, cause: 'hung' },
   ]),
-}
-
-function crashes(times: number): readonly Step[] {
-  return Array.from({ length: times }, (_, i): readonly Step[] => [
-    { act: 'kill', on: ['kafka1'], as: `crash ${i + 1}` },
-    { until: unregistered(1) },
-    { recorded: { cause: 'crash', brokers: [1] } },
-    { act: 'start', on: ['kafka1'], as: `restart ${i + 1}` },
-    ...RECOVERED,
-  ]).flat()
-}
-
-const CAUSES_JOINED: Scenario = {
-  name: 'CAUSES-JOINED',
-  title: 'broker 1 in a crash loop, later brokers 2 and 3 killed together: each is one failover',
-  plan: 'loopback',
-  controllers: 'separate',
-  withoutLogs: true,
-  steps: [
-    STARTS_WITHOUT_LOGS,
-    ...crashes(3),
-    { act: 'kill', on: ['kafka2', 'kafka3'], as: 'kill two' },
-    { until: unregistered(2, 3) },
-    { recorded: { cause: 'crash', brokers: [2, 3] } },
-    { act: 'start', on: ['kafka2', 'kafka3'] },
-    ...BACK_TO_HEALTHY,
-  ],
-  failovers: [
-    { brokers: { 1: { cause: ['crash'], losses: 3 } } },
-    { brokers: { 2: { cause: ['crash'] }, 3: { cause: ['crash'] } } },
-  ],
 }
 
 const disk = new SmallDisk(3)
@@ -212,105 +178,4 @@ const STATE_FILE: Scenario = {
   ],
 }
 
-/**
- * Three topics with one partition each: one led by broker 2, one led by broker 2 with min ISR 2, and one on the other
- * brokers.
- */
-const COSTED = [
-  { topic: 'fails-over', replicaAssignment: '2:3', minIsr: 1 },
-  { topic: 'under-min-isr', replicaAssignment: '2:3', minIsr: 2 },
-  { topic: 'elsewhere', replicaAssignment: '3:1', minIsr: 1 },
-] as const
-
-const ALL = ['kafka1', 'kafka2', 'kafka3'] as const
-const everyPartition = ({ truth }: Moment): number => truth.named.size
-
-const NO_BROKER: Shown = {
-  kafka_ha_cluster_reachable: 0,
-  kafka_ha_unavailable_partitions: everyPartition,
-  kafka_ha_controller_up: 0,
-}
-
-/** Metadata older than 15 s is stale, and no longer exported. */
-const STALE: Shown = { kafka_topic_partition_leader: 'absent', kafka_ha_under_replicated_partitions: 'absent' }
-
-const OUTAGE_COST: Scenario = {
-  name: 'OUTAGE-COST',
-  title: 'a leader killed, later all brokers for two minutes: the unwritable seconds match what producers saw',
-  plan: 'loopback',
-  controllers: 'separate',
-  steps: [
-    ...COSTED.flatMap(({ topic: name, replicaAssignment, minIsr }) =>
-      createdTopic({ name, replicaAssignment, config: { 'min.insync.replicas': String(minIsr) } }, 1),
-    ),
-    { exporter: 'start' },
-    { writes: COSTED.map(({ topic }) => `${topic}/0`) },
-    {
-      stage: 'healthy',
-      kafkaTools: 'none',
-      shows: { 'kafka_ha_topic_min_insync_replicas{topic="under-min-isr"}': 2, kafka_ha_unavailable_partitions: 0 },
-    },
-    { act: 'kill', on: ['kafka2'] },
-    { until: unregistered(2) },
-    { seconds: 8, why: 'one topic has failed over, the other stays under min ISR' },
-    { act: 'start', on: ['kafka2'] },
-    ...RECOVERED,
-    { until: written('start kafka2', 10) },
-    { act: 'kill', on: ALL, as: 'kill all' },
-    {
-      stage: 'all brokers down, and the last metadata stale',
-      kafkaTools: 'none',
-      shows: {
-        ...NO_BROKER,
-        ...STALE,
-        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
-        'kafka_ha_topic_held_age_seconds{topic="test-topic"}': '> 0',
-        kafka_brokers: 'absent',
-        'kafka_ha_broker_up{broker="1"}': 0,
-      },
-    },
-    { until: elapsed('kill all', 120) },
-    {
-      stage: 'the held offsets have expired',
-      shows: { kafka_topic_partition_current_offset: 'absent', kafka_ha_topic_held_age_seconds: 'absent' },
-    },
-    { act: 'start', on: ALL, as: 'start all' },
-    ...RECOVERED,
-    { until: written('start all', 10) },
-    { writes: 'end' },
-    ...COSTED.flatMap(({ topic }) => deletedTopic(topic)),
-    ...BACK_TO_HEALTHY,
-  ],
-  reactions: [
-    {
-      name: 'kill all -> unreachable, every partition unavailable',
-      since: { act: 'kill all' },
-      shows: { ...NO_BROKER, kafka_ha_unreachable_leader_partitions: everyPartition },
-    },
-    ...[1, 2, 3].map((id) => upAgain('start all', id)),
-    healthyAgain('start all'),
-  ],
-  holds: [
-    {
-      name: 'every partition stays unavailable while no broker responds',
-      since: { act: 'kill all' },
-      onceShown: true,
-      until: 'start all',
-      shows: NO_BROKER,
-    },
-    {
-      name: 'no partition series is exported from stale metadata',
-      since: { act: 'kill all' },
-      onceShown: true,
-      until: 'start all',
-      shows: STALE,
-    },
-  ],
-  logs: brokerStarts('start all'),
-  costs: COSTED.flatMap(({ topic, minIsr }): readonly Cost[] => [
-    { topic, minIsr, between: ['kill kafka2', 'kill all'] },
-    { topic, minIsr, between: ['kill all', 'writes end'] },
-  ]),
-}
-
-export const FAILOVERS: readonly Scenario[] = [CAUSES, CAUSES_JOINED, FULL_DISK, STATE_FILE, OUTAGE_COST]
+export const FAILOVERS: readonly Scenario[] = [CAUSES, FULL_DISK, STATE_FILE]

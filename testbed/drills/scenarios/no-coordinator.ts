@@ -1,20 +1,8 @@
-/**
- * Scenarios in which brokers lose ZooKeeper: the metadata freezes, an isolated broker reports stale leaders, and
- * DescribeConfigs blocks.
- */
-import {
-  elapsed,
-  leadsNothing,
-  majorityController,
-  fewRequests,
-  healthy,
-  noWriteFailed,
-  unregistered,
-  written,
-} from '../conditions.ts'
-import type { Moment, Scenario, Step } from '../scenario.ts'
+/** Scenarios in which brokers lose ZooKeeper: the metadata freezes, or an isolated broker reports stale leaders. */
+import { elapsed, leadsNothing, majorityController, healthy } from '../conditions.ts'
+import type { Moment, Scenario } from '../scenario.ts'
 import { partitionsBy } from '../truth.ts'
-import { healthyAgain, BACK_TO_HEALTHY, STARTS_HEALTHY, SHOWS_WITHOUT_1, upAgain, WITHOUT_1 } from './claims.ts'
+import { healthyAgain, BACK_TO_HEALTHY, STARTS_HEALTHY, upAgain } from './claims.ts'
 import { handlersFree } from '../cluster.ts'
 
 const ledByTheDead = ({ truth }: Moment): number => partitionsBy(truth, 'stopped')
@@ -124,61 +112,6 @@ const ZOMBIE: Scenario = {
   ],
 }
 
-// Without ZooKeeper, each DescribeConfigs request for a topic blocks one of a broker's eight request handlers.
-
-const DESCRIBE = { source: 'configs', api: 'DescribeConfigs' } as const
-
-/** Equal to a broker's number of request handlers (num.io.threads). */
-const EXPORTERS = 8
-
-/**
- * An exporter may block one handler in the whole cluster, not one per broker. Otherwise eight exporters would block all
- * handlers of every broker.
- */
-function handlersBlockedBy(exporters: number): Step {
-  return {
-    examine: `at most ${exporters} of the request handlers wait for ZooKeeper`,
-    inspect: (cluster) => handlersFree(cluster, exporters),
-  }
-}
-
-const NOZK_CONFIGS: Scenario = {
-  name: 'NOZK-CONFIGS',
-  title: 'no ZooKeeper for 95 s while every topic is unhealthy: eight exporters must not exhaust the request handlers',
-  plan: 'loopback',
-  steps: [
-    STARTS_HEALTHY,
-    { furtherExporters: EXPORTERS - 1 },
-    { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1) },
-    { stage: 'every topic is unhealthy', kafkaTools: WITHOUT_1, shows: SHOWS_WITHOUT_1 },
-    // Partitions that brokers 2 and 3 lead.
-    { writes: ['three-replicas/1', 'three-replicas/2'] },
-    { act: 'kill', on: ENSEMBLE, as: 'kill ensemble' },
-    { until: elapsed('kill ensemble', 95) },
-    handlersBlockedBy(EXPORTERS),
-    // A broker whose handlers are all blocked would never acknowledge these.
-    { until: written('kill ensemble', 10, 95) },
-    { claim: noWriteFailed },
-    // One request for topic configs, and one to each broker whose own configs are due.
-    { claim: fewRequests('kill ensemble', DESCRIBE, 4) },
-    { writes: 'end' },
-    {
-      stage: 'Kafka serves, and the last known configs are still shown',
-      kafkaTools: 'none',
-      shows: {
-        kafka_ha_unavailable_partitions: 0,
-        'kafka_ha_topic_min_insync_replicas{topic="test-topic"}': 1,
-        kafka_ha_single_isr_partitions: 2,
-        kafka_ha_at_min_isr_partitions: 2,
-      },
-    },
-    { act: 'start', on: ENSEMBLE, as: 'start ensemble' },
-    { act: 'start', on: ['kafka1'] },
-    ...BACK_TO_HEALTHY,
-  ],
-}
-
 const LATE: Scenario = {
   name: 'LATE',
   title: 'the exporter starts while ZooKeeper is down, and again before the cluster: what it cannot know is absent',
@@ -202,7 +135,11 @@ const LATE: Scenario = {
         kafka_ha_broker_loss_unwritable_partitions: 'absent',
       },
     },
-    handlersBlockedBy(1),
+    // Without ZooKeeper, each DescribeConfigs request for a topic blocks one of a broker's request handlers.
+    {
+      examine: 'at most 1 of the request handlers waits for ZooKeeper',
+      inspect: (cluster) => handlersFree(cluster, 1),
+    },
     { act: 'start', on: ENSEMBLE, as: 'start ensemble' },
     ...BACK_TO_HEALTHY,
     { act: 'kill', on: ['node1', 'node2', 'node3'], as: 'kill everything' },
@@ -242,4 +179,4 @@ const LATE: Scenario = {
   ],
 }
 
-export const NO_COORDINATOR: readonly Scenario[] = [FACT2, ZOMBIE, NOZK_CONFIGS, LATE]
+export const NO_COORDINATOR: readonly Scenario[] = [FACT2, ZOMBIE, LATE]

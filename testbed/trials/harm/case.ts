@@ -62,8 +62,6 @@ export interface Case {
   readonly repair: readonly Step[]
   /** How many handlers of a broker the trial's own writes can hold. */
   readonly hungWrites: number
-  /** Producers write to every partition of `AFFECTED` throughout. */
-  readonly hasTraffic?: boolean
   /** `brokers`: the exporter gets no addresses of ZooKeeper servers or controllers. */
   readonly knows?: 'brokers'
   readonly hasCanary?: boolean

@@ -1,5 +1,4 @@
-/** The faults in which a request can hold a broker's thread, and the scenarios of the reference test. */
-import type { Plan } from '../../types.ts'
+/** The faults in which a request can hold a broker's thread. */
 import { AFFECTED, HEALTHY, type Case, type Step } from './case.ts'
 
 const arms = ['none', 'one', 'two', 'late', 'check'] as const
@@ -37,7 +36,7 @@ const hungDisk = {
   knows: 'brokers',
 } as const satisfies Partial<Case>
 
-const faults: readonly Case[] = [
+export const cases: readonly Case[] = [
   {
     id: 'H1',
     name: 'last-broker',
@@ -173,43 +172,6 @@ const faults: readonly Case[] = [
     newTopic: 'new',
   },
 ]
-
-// prettier-ignore
-const scenarios: readonly (readonly [id: string, name: string, Plan, fault: readonly Step[], repair: Step])[] = [
-  ['A', 'broker-stopped',     'loopback',   [['stop', 'kafka1']],                                    ['start', 'kafka1']],
-  ['B', 'brokers-stopped',    'loopback',   [['stop', 'kafka1'], ['stop', 'kafka2']],                ['start', 'kafka1', 'kafka2']],
-  ['C', 'brokers-killed',     'loopback',   [['kill', 'kafka1'], ['sleep', 25], ['kill', 'kafka2']], ['start', 'kafka1', 'kafka2']],
-  ['D', 'zookeepers-stopped', 'loopback',   [['stop', 'zk1'], ['sleep', 5], ['stop', 'zk2']],        ['start', 'zk1', 'zk2']],
-  ['E', 'zookeepers-killed',  'loopback',   [['kill', 'zk1'], ['sleep', 5], ['kill', 'zk2']],        ['start', 'zk1', 'zk2']],
-  ['F', 'node-stopped',       'loopback',   [['stop', 'node1']],                                     ['start', 'node1']],
-  ['G', 'node-killed',        'loopback',   [['kill', 'node1']],                                     ['start', 'node1']],
-  ['H', 'node-cut',           'namespaces', [['cut', 'node1']],                                      ['heal', 'node1']],
-  ['I', 'nodes-cut',          'namespaces', [['cut', 'node1', 'node2']],                             ['heal', 'node1', 'node2']],
-]
-
-const reference = scenarios.map(([id, name, plan, fault, repair]): Case => ({
-  id,
-  name,
-  about: `scenario ${id} of the reference test, under traffic`,
-  versions: ['2.6.0'],
-  cluster: { mode: 'zookeeper', plan, brokerConfig: { 'offsets.topic.num.partitions': '1' } },
-  arms: ['one'],
-  // With the default replica.lag.time.max.ms, an ISR shrinks after up to 45 s.
-  holdSeconds: 75,
-  setUp: [
-    ['create topic', '__consumer_offsets', '3'],
-    ['create topic', HEALTHY, '3'],
-    ['create topic', AFFECTED, '2:3,3:1,1:2'],
-    ['write', 0, 20],
-    ['commit', 50],
-  ],
-  fault,
-  repair: [repair],
-  hungWrites: 1,
-  hasTraffic: true,
-}))
-
-export const cases: readonly Case[] = [...faults, ...reference]
 
 /**
  * The canary's topic is created first, so that it is on the disk that hangs. Broker 3 follows none of its partitions:

@@ -4,7 +4,6 @@ import { parseArgs } from 'node:util'
 import { BUILT, commandOf, mainOf } from '../../exporter/exporter.ts'
 import { evidenceDirectory } from '../../helpers/evidence.ts'
 import { exitWithNpm } from '../../helpers/parent.ts'
-import { reexecInObserver } from '../../observer.ts'
 import { arms, type ArmName } from './case.ts'
 import { cases, withCanary } from './cases.ts'
 import { brokenBounds } from './judge.ts'
@@ -12,7 +11,7 @@ import { minHoldSeconds, play, type Run } from './play.ts'
 import { HEADER, rowOf } from './table.ts'
 
 const HELP = `Holds a fault, and counts the acknowledged writes of a healthy partition and the brokers' held threads.
-Exits with 1 if a bound is broken or an arm could not be played. Hung disks and cuts need root.
+Exits with 1 if a bound is broken or an arm could not be played. Hung disks need root.
 
   npm run trial -- harm CASE... [OPTION]...
 
@@ -72,11 +71,6 @@ const runs = chosenCases.flatMap((chosen) =>
 const command = commandOf(values.checkout === undefined ? BUILT : mainOf(resolve(values.checkout)))
 
 exitWithNpm()
-if (chosenCases.some(({ cluster }) => cluster.plan === 'namespaces')) {
-  const code = await reexecInObserver(runs.map(({ kafka }) => kafka))
-  if (code !== undefined) process.exit(code)
-}
-
 const directory = values.out ?? evidenceDirectory('harm')
 const rows: string[] = []
 for (const run of runs) {

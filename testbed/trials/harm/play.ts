@@ -2,7 +2,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Witness } from '../../clients/witness/witness.ts'
 import { startCluster } from '../../cluster.ts'
 import { peakInAuthorizer, withSlowAuthorizer } from '../../faults/slow-authorizer.ts'
 import { waitUntil } from '../../helpers/wait.ts'
@@ -13,7 +12,7 @@ import { Exporters } from './exporters.ts'
 import type { Outcome } from './judge.ts'
 import { perform } from './steps.ts'
 import { heldThreads } from './threads.ts'
-import { countHealthyWrites, startTraffic, writeMarker } from './writes.ts'
+import { countHealthyWrites, writeMarker } from './writes.ts'
 
 const DEADLINE_MS = 120_000
 /** Kafka's default `connections.max.idle.ms`. */
@@ -39,10 +38,8 @@ export async function play(run: Run, command: readonly string[], directory: stri
   const options = { ...run.case.cluster, kafka: run.kafka, quickStart: true }
   const cluster = await startCluster(run.case.hasSlowAuthorizer === true ? await withSlowAuthorizer(options) : options)
   const exporters = new Exporters(cluster, run.case, command, directory)
-  let traffic: readonly Witness[] = []
   try {
     await perform(cluster, run.case.setUp)
-    if (run.case.hasTraffic === true) traffic = startTraffic(cluster)
     await beforeFault(cluster, arm, exporters)
     await perform(cluster, run.case.fault)
     const [writes, checked] = await Promise.all([countHealthyWrites(cluster, run.holdSeconds), inFault(arm, exporters)])
@@ -53,7 +50,7 @@ export async function play(run: Run, command: readonly string[], directory: stri
     await perform(cluster, run.case.repair)
     return { writes, held, answers, isReadInFault, freshAfterSeconds: await secondsUntilFresh(cluster, exporters, run) }
   } finally {
-    await Promise.allSettled([exporters.stop(), ...traffic.map((witness) => witness.stop())])
+    await Promise.allSettled([exporters.stop()])
     await cluster.destroy()
   }
 }

@@ -8,19 +8,18 @@ import { AFFECTED, BROKER, HEALTHY } from './case.ts'
 const EVERY_MS = 500
 const TIMEOUT_MS = 10_000
 const VAIN_TIMEOUT_MS = 1_500
-const NO_TIMEOUT_MS = 86_400_000
 
 export interface Writes {
   readonly due: number
   readonly acknowledged: number
 }
 
-function witnessOf(cluster: Cluster, topic: string, partition: number, timeoutMs: number, everyMs = 0): Witness {
+function witnessOf(cluster: Cluster, topic: string, partition: number, timeoutMs: number): Witness {
   return new Witness({
     bootstrap: () => cluster.bootstrap.slice(BROKER - 1, BROKER),
     topic,
     partition,
-    everyMs,
+    everyMs: 0,
     connectionTimeout: TIMEOUT_MS,
     requestTimeout: timeoutMs,
     ackTimeoutMs: Math.min(timeoutMs, TIMEOUT_MS),
@@ -62,16 +61,4 @@ export async function writeInVain(cluster: Cluster, partition: number): Promise<
   const witness = witnessOf(cluster, AFFECTED, partition, VAIN_TIMEOUT_MS)
   await witness.write()
   await witness.stop()
-}
-
-/**
- * Writes to the three partitions of the reference test. The producer of partition 1, which `BROKER` leads throughout,
- * never abandons a request: its retries would fill the handlers, and hide what the exporter does.
- */
-export function startTraffic(cluster: Cluster, topic = AFFECTED): readonly Witness[] {
-  return [TIMEOUT_MS, NO_TIMEOUT_MS, TIMEOUT_MS].map((timeoutMs, partition) => {
-    const witness = witnessOf(cluster, topic, partition, timeoutMs, EVERY_MS)
-    witness.start()
-    return witness
-  })
 }

@@ -8,12 +8,11 @@
  * A connection to a broker that hangs for good cannot be distinguished from a hung listener. It may therefore page for
  * that broker's roles, lead to a step for that broker, and leave an impact.
  */
-import type { FailoverStatus } from '../../../src/answers/status/failovers.ts'
 import type { Status } from '../../../src/answers/status/status-json.ts'
 import { repeatPauseMs } from '../../../src/collect/kafka/gate/schedule.ts'
 import { alertRules, severityOf, type AlertSubject } from '../../../src/engine/tracking/faults/alerts.ts'
 import { maxResponseMs } from '../../../src/model/facts/response-times.ts'
-import type { IncidentJson } from '../../../src/outputs/report/json.ts'
+import { impactsIn, type History } from '../../judges/impacts.ts'
 import { isSameVerdict } from '../../demo/watched.ts'
 import { resolveAfterMs } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 
@@ -42,11 +41,6 @@ export interface Sample {
   readonly at: number
   readonly status: Status
   readonly firing: readonly AlertSubject[]
-}
-
-export interface History {
-  readonly failovers: readonly FailoverStatus[]
-  readonly incidents: readonly IncidentJson[]
 }
 
 const seconds = (ms: number): string => `${Math.round(ms / 1_000)} s`
@@ -154,29 +148,4 @@ export class EpisodeJudge {
   #find(rule: string, text: string): void {
     if (!this.#findings.has(rule)) this.#findings.set(rule, text)
   }
-}
-
-export function impactsIn({ failovers, incidents }: History): readonly string[] {
-  return [
-    ...failovers
-      .filter(({ cost, dataLoss }) => cost.unwritableMs > 0 || cost.groups.length > 0 || dataLoss !== undefined)
-      .map(
-        ({ from, text, costText, cost }) =>
-          `the failover of ${from} keeps an impact of ${cost.unwritableMs} ms: ${text}. ${costText}`,
-      ),
-    ...incidents
-      .filter(hasImpact)
-      .map(({ id, kind, title, summary }) => `the report ${id} (${kind}) keeps an impact: ${title}. ${summary.impact}`),
-  ]
-}
-
-function hasImpact({ kind, impact, impactSeconds, topics, groups, dataLoss }: IncidentJson): boolean {
-  return (
-    kind === 'outage' ||
-    impact !== null ||
-    (impactSeconds ?? 0) > 0 ||
-    dataLoss.state === 'lost' ||
-    topics.some(({ unwritableSeconds, unreadableSeconds }) => unwritableSeconds + unreadableSeconds > 0) ||
-    (groups ?? []).some(({ stalledSeconds }) => stalledSeconds > 0)
-  )
 }

@@ -6,9 +6,9 @@ import { startCluster } from '../../cluster.ts'
 import { commandOf, mainOf } from '../../exporter/exporter.ts'
 import { exitWithNpm } from '../../helpers/parent.ts'
 import { reexecInObserver } from '../../observer.ts'
-import { startConsumer } from '../readability/play.ts'
 import { defaultVersion } from '../../servers/distribution.ts'
 import { cases } from './cases.ts'
+import { startConsumer } from './consumer.ts'
 import { play } from './play.ts'
 
 const HELP = `Breaks Kafka 2.6.0 under traffic. An operator then follows each step as soon as it appears.

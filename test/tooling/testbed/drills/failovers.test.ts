@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { CostWatch } from '../../../../testbed/drills/costs.ts'
 import { FailoverWatch } from '../../../../testbed/drills/failovers.ts'
 import { lostRecords, stallsOf } from '../../../../testbed/drills/writers.ts'
-import { act, done, metadata, moment, polled, scrape, truth } from './support.ts'
+import { act, done, metadata, moment, scrape, truth } from './support.ts'
 
 const iso = (seconds: number): string => new Date(seconds * 1000).toISOString()
 
@@ -95,25 +94,5 @@ describe("a producer's writes", () => {
     expect(stallsOf(writes, 0, 9300)).toEqual([{ from: 1100, to: 9100 }])
     expect(stallsOf(writes, 3100, 9300)).toEqual([{ from: 3100, to: 9100 }])
     expect(stallsOf(writes, 9150, 9300)).toEqual([])
-  })
-})
-
-describe("a topic's unwritable seconds", () => {
-  // The leader is killed at 1 s and replaced at 11 s. The producer writes again at 15 s, and the exporter polls at 17 s.
-  it.each([
-    [6, false],
-    [10, true],
-    [16, true],
-    [20, false],
-  ])('of %i s pass: %s', (counted, ok) => {
-    const watch = new CostWatch({ topic: 't', minIsr: 1, between: ['kill', 'end'] })
-    const total = (seconds: number, polledAt: number) =>
-      scrape(`kafka_ha_topic_unwritable_seconds_total{topic="t"} ${seconds}`, ...polled(polledAt))
-    const acts = new Map([['kill', act(1000, total(5, 0))]])
-    const writes = new Map([['t/0', [15_000, 16_000, 17_000].map((to) => ({ from: to - 10, to, offset: 0 }))]])
-    watch.step(moment(11_000, { acts, truth: done(truth(metadata([[1, [1, 2]]])), 'kafka1', 'stopped') }))
-    const failedOver = done(truth(metadata([[2, [1, 2], [2]]])), 'kafka1', 'stopped')
-    watch.step(moment(17_100, { acts, writes, truth: failedOver, metrics: total(5 + counted, 17_000) }))
-    expect(watch.checks()).toMatchObject([{ ok }])
   })
 })

@@ -6,7 +6,7 @@ import { SETS } from './plan.ts'
 describe('scenarios', () => {
   it('have unique names', () => expect(new Set(SCENARIOS.map(({ name }) => name)).size).toBe(SCENARIOS.length))
 
-  it('all run in .ci/run --all', () => {
+  it('all run in a step of .ci/run', () => {
     const planned = Object.values(SETS)
       .flat()
       .flatMap(({ drills }) => drills)
@@ -15,20 +15,10 @@ describe('scenarios', () => {
 
   it('refer only to acts that they perform', () => {
     for (const scenario of SCENARIOS) {
-      const {
-        name,
-        steps,
-        reactions = [],
-        holds = [],
-        announced = [],
-        logs = [],
-        failovers = [],
-        costs = [],
-      } = scenario
+      const { name, steps, reactions = [], holds = [], announced = [], logs = [], failovers = [] } = scenario
       const acts = steps.flatMap((step) => actOf(step) ?? [])
       const used = [
         ...[...reactions, ...holds].map(({ since }) => since.act),
-        ...costs.flatMap(({ between }) => between),
         ...announced.map(({ act }) => act),
         ...logs.map(({ since }) => since),
         ...[...holds, ...logs].flatMap(({ until }) => until ?? []),
