@@ -107,8 +107,8 @@ async function watch(played: Case, site: Site, exporter: Exporter, producers: re
   const fault = played.play(site).then(() => true)
   while (!(await Promise.race([fault, sleep(1_000, false)]))) await isCalm()
   const written = producers[1]?.writes.findLast(({ offset }) => offset !== undefined)?.offset ?? 0
-  await waitUntil('OK and fresh offsets', () => isCalm(written + 1), DEADLINE_MS, 1_000).catch((error: Error) =>
-    findings.add(error.message),
+  await waitUntil('OK and fresh offsets', () => isCalm(written + 1), DEADLINE_MS, 1_000).catch((error: unknown) =>
+    findings.add(String(error)),
   )
 
   console.log(`  ${firings.toString()}`)
