@@ -73,7 +73,7 @@ export const beforeLoggedStart = new RegExp(
  * configuration and storage before it logs that line, and the log level WARN hides it.
  */
 const failedStartOfServer =
-  /Fatal error during \w+ startup|^Exiting Kafka due to fatal exception(?! during)|fatal fault: Error starting|none of the specified log dirs|^Could not reserve|, exiting abnormally|^Unable to load database/
+  /Fatal error during \w+ startup|^Exiting Kafka due to fatal exception(?! during)|fatal fault: (?:Error starting|caught exception)|none of the specified log dirs|^Could not reserve|, exiting abnormally|^Unable to load database/
 export const firstLineOfFailedStart = new RegExp(`${failedStartOfServer.source}|${failedLaunch.source}`)
 /** The exception with which a broker exits if a signal arrives during its start. */
 export const stillStarting = 'Kafka server is still starting up'

@@ -75,9 +75,26 @@ it('keeps an error that has repeated for hours out of the headline, and does not
   )
 })
 
-it('does not warn of a failed start beside a broker that runs', () => {
-  const failure = '[KafkaServer id=1] Fatal error during KafkaServer startup. Prepare to shutdown'
-  expect(statusWith(line(5, failure, 'a.KafkaException: Failed to acquire lock on file .lock')).level).toBe('ok')
+describe.each([
+  ['zookeeper', '[KafkaServer id=1] starting', '[KafkaServer id=1] Fatal error during KafkaServer startup'],
+  ['kraft', '[ControllerServer id=1] Starting controller', 'Encountered fatal fault: caught exception'],
+] as const)('with %s, a second process that fails to start', (mode, starting, failure) => {
+  const attempt = (ago: number): string =>
+    line(ago, starting, '', 'INFO') + line(ago, failure, 'a.KafkaException: Address already in use')
+  const reasonsIn = (store: TestStore) =>
+    statusOf(store.state, { version: '', changes: [] }).logs?.errors?.map(({ reason }) => reason)
+
+  it('causes no warning beside a broker that runs', () => {
+    expect(statusWith(attempt(5), running(mode)).level).toBe('ok')
+  })
+
+  it('does not explain a later exit, but a failed start after that exit does', () => {
+    const cluster = running(mode)
+    follow(cluster, attempt(0))
+    cluster.poll(30_000).poll(1_000, stopped)
+    expect(reasonsIn(cluster)).toBeUndefined()
+    expect(reasonsIn(follow(cluster.poll(9_000, stopped), attempt(0) + attempt(-40)))).toEqual(['before_exit'])
+  })
 })
 
 describe('while all servers are up', () => {

@@ -38,11 +38,11 @@ export class LogFiles {
     }
   }
 
-  /** Call after each step of the model, and after each act. */
+  /** Call after each step of the model. */
   update(): void {
-    const { lifeEvents } = this.#cluster
+    const { lifeEvents, now } = this.#cluster
     for (const event of lifeEvents.slice(this.#handled).filter(({ isMissed }) => !isMissed)) {
-      const time = new Date(instantAt(event.at).wall).toISOString().replace('T', ' ').replace('.', ',').replace('Z', '')
+      const time = new Date(instantAt(now).wall).toISOString().replace('T', ' ').replace('.', ',').replace('Z', '')
       const lines = linesOf(event, this.#cluster).map((line) => `[${time}] ${line}\n`)
       appendFileSync(pathOf(event.broker), lines.join(''))
     }

@@ -132,8 +132,10 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
   const wasAskedToStop = signalAt > startedAt && signalAt >= exitAt - beforeExitMs
   const failedStartAt = Math.max(...writer.errors.filter(endsStart).map(({ lastAt }) => lastAt))
   const isUp = possible.length > 0 && possible.every(({ state }) => state === 'up')
-  const phase = own && outageOf(situation, own.kind, own.id)?.phase
-  const interruptedAt = phase === 'interrupted' || phase === 'starting' ? signalAt : Infinity
+  const outage = own && outageOf(situation, own.kind, own.id)
+  // A failed start that the server outlived was that of a second process, so it does not explain the later exit.
+  const wasOutlived = outage?.isDated === true && outage.failedStart === undefined && failedStartAt < exitAt
+  const interruptedAt = outage?.phase === 'interrupted' || outage?.phase === 'starting' ? signalAt : Infinity
   const restartedAt = unrecoveredStartOf(situation, writer, own)
 
   return writer.errors.filter(isError).flatMap((error): QuotedError[] => {
@@ -143,6 +145,7 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
     const sinceStart: QuotedError[] = isSinceStart ? [{ error, server, reason: 'since_start', isSevere: false }] : []
     if (error.lastAt < startedAt || (endsStart(error) && !isOfLastAttempt)) return sinceStart
     const isFatal = error.level === 'fatal'
+    if (isFatal && wasOutlived && error.lastAt <= failedStartAt && isOfLastAttempt) return []
     // Skip fatal lines that are only a consequence of the signal that interrupted a start.
     if (isFatal && error.lastAt >= interruptedAt && error.lastAt - interruptedAt <= attemptMs) return []
     const isCurrent = situation.at.wall - error.lastAt <= maxPauseMs(error)
