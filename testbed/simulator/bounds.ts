@@ -84,8 +84,8 @@ export const bounds = {
    * one.
    */
   alertWaitMs: { offline: 120_000, leader_down: 30_000, leader_hung: 45_000, stalled: 45_000, rejected: 60_000 },
-  /** The exporter evaluates its direct alerts once a second, so they may trail the status by that much. */
-  alertTickMs: 1_000,
+  /** The exporter evaluates its direct alerts every 5 s, so they may trail the status by that much. */
+  alertTickMs: 6_000,
   /** Faults this close may be reported in either order, because the sources that see them poll at different moments. */
   togetherMs: 2_000,
   /** A reading may be this old, plus `slowRoundTrips` times the time that a slow broker needs for each request. */

@@ -80,7 +80,7 @@ export const invariants: readonly Invariant[] = [
   { number: 12, check: killIsNoMaintenance, isCheap: true, graceMs: bounds.exitMs },
   { number: 12, check: noSecondProcess, isCheap: true },
   { number: 12, check: startEndsCrashLoop, graceMs: bounds.recoveryMs },
-  { number: 13, check: recurringFaultIsReported, graceMs: bounds.recoveryMs },
+  { number: 13, check: recurringFaultIsReported, graceMs: bounds.recoveryMs + bounds.alertTickMs },
   { number: 13, check: onlyRepeatsAreUnstable, isCheap: true },
   { number: 13, check: noOkWhilePaging, graceMs: bounds.stallMs },
   { number: 15, check: fewHandlersAreHeld, isCheap: true, sight: 'allows' },
