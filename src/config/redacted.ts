@@ -5,7 +5,6 @@ import type { Config, ListenAddress } from './config.ts'
 import { GoPattern } from './values/go-regex.ts'
 import { identifyingOptions } from './fleet/fleet.ts'
 import { isEmpty, type Layer } from './input/layer.ts'
-import type { Loaded } from './load.ts'
 import { OPTION_NAMES, optionNamed, type OptionName } from './options.ts'
 import { hiddenText, Secret, withoutCredentials } from './values/secret.ts'
 
@@ -55,8 +54,14 @@ function treeOf(layer: Layer, names: readonly OptionName[]): Record<string, unkn
   return tree
 }
 
+interface Checked {
+  readonly file: string
+  readonly config: Config
+  readonly clusters: ReadonlyMap<string, Config> | undefined
+}
+
 /** What `--config.check` prints: the loadable file, then the effective configuration as comments. */
-export function checkOutput({ file, config, clusters }: Extract<Loaded, { ok: true }>): string {
+export function checkOutput({ file, config, clusters }: Checked): string {
   const effective = clusters ? describeFleet(config, clusters) : describeConfig(config)
   const comments = effective.replaceAll(/^(?=.)/gm, '#   ')
   return `${file}\n# What the exporter makes of it (the effective configuration):\n${comments}`

@@ -1,7 +1,6 @@
 /** Unwraps the secrets of a web server's TLS and passwords, for the exporter and the sidecar. */
 import type { WebAccess, WebTls } from '../config/config.ts'
-import type { Authenticate } from '../outputs/web/contract.ts'
-import { basicAuth } from '../outputs/web/http/basic-auth.ts'
+import { basicAuth, type Authenticate } from '../outputs/web/http/basic-auth.ts'
 import type { Comparer } from '../outputs/web/http/bcrypt.ts'
 import type { ServerTls } from '../outputs/web/http/server.ts'
 

@@ -2,7 +2,7 @@
 import { AlertsForRules } from '../../src/outputs/alerts/for-rules.ts'
 import { catalogue, type CatalogueOptions } from '../../src/outputs/metrics/catalogue.ts'
 import { withoutCollisions } from '../../src/outputs/metrics/constant-labels.ts'
-import { labelText } from '../../src/outputs/metrics/family.ts'
+import { labelText } from '../../src/outputs/metrics/label-text.ts'
 import { render } from '../../src/outputs/metrics/render.ts'
 import { mntrFamilies } from '../../src/outputs/metrics/zookeeper.ts'
 import { sources } from '../../src/model/sources.ts'

@@ -1,8 +1,8 @@
 import type { WebDeps } from '../../src/outputs/web/contract.ts'
 import type { Status } from '../../src/answers/status/status-json.ts'
 import type { StopAnswer } from '../../src/answers/may-stop/answers.ts'
-import type { EvictionDeps } from '../../src/outputs/web/evictions/evictions.ts'
 import { LagHistory } from '../../src/answers/status/lag-history.ts'
+import type { EvictionDeps } from '../../src/outputs/web/evictions/contract.ts'
 import { healthy } from './scenes.ts'
 
 type Deps = WebDeps & EvictionDeps

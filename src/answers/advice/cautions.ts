@@ -8,7 +8,7 @@ import { combinedVoters, isCombinedController } from '../../engine/questions/ser
 import type { Situation } from '../../engine/situation.ts'
 import { stallingDirs, type Deferral } from './disk-steps.ts'
 import { minIsrCautions } from './election-steps.ts'
-import type { Problem } from './next-steps.ts'
+import type { Problem } from './problem.ts'
 import { startsBrokers } from './recovery.ts'
 import { degradedAdvice, type DegradedAdvice } from './replication-faults.ts'
 import { caution, type Caution } from '../../wording/sentences.ts'

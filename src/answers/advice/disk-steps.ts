@@ -3,13 +3,13 @@
  * offline directory, because Kafka retries such a directory only at startup. Brokers are restarted one at a time. A
  * restart is deferred if waiting would make it safer.
  */
-import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { maxIsrShrinkMs } from '../../engine/questions/brokers/failover-timing.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { logDirProblems } from '../../engine/questions/brokers/log-dirs.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
+import type { DiskProblem } from '../../engine/subjects/brokers/disk-problem.ts'
 import { failedDirAction, recoverBrokers } from './recovery.ts'
 import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
 import { degradedAdvice, stopsBroker } from './replication-faults.ts'

@@ -7,11 +7,9 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { memoize } from '../../model/helpers/memoize.ts'
-import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { isFailoverOverdue, isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
 import { presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { affectedRows, isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
-import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import { awaitingCatchUp, withReplicaIn } from '../../engine/tracking/faults/min-isr-recovery.ts'
 import { haveSessionsExpired, isElecting, type StalledElectionsDetail } from '../../engine/tracking/faults/outages.ts'
 import { outOfSyncBrokers } from '../../engine/tracking/faults/replicas.ts'
@@ -21,7 +19,6 @@ import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { canaryFailures } from '../../engine/questions/partitions/stalled-writes.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
-import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import { brokerFailure, isClosedInHandshake, type Situation } from '../../engine/situation.ts'
 import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
@@ -33,7 +30,7 @@ import {
 } from '../../engine/questions/what-if/pending-failover.ts'
 import { none, ofLeaderless, ofLogDir, ofLostQuorum, ofStall, ofTotalOutage, type Cautions } from './cautions.ts'
 import { renewalSteps, withoutLockedOut } from './certificate-steps.ts'
-import { diskAdvice, stallingDirs, type Deferral, type DiskAdvice } from './disk-steps.ts'
+import { diskAdvice, stallingDirs, type DiskAdvice } from './disk-steps.ts'
 import { electionSteps, forcedElectionSteps, minIsrCautions } from './election-steps.ts'
 import { withinEvidence } from './evidence.ts'
 import { exitingVoterSteps, withExitingVoters } from './exiting-voter-steps.ts'
@@ -42,6 +39,7 @@ import { forService } from './managed-steps.ts'
 import { downBeforeSlow } from './problem-order.ts'
 import { overdueWait } from './overdue-waits.ts'
 import { withMetadataFirst } from './metadata-steps.ts'
+import type { Problem, ProblemKind } from './problem.ts'
 import {
   downBrokerIds,
   quorumToStart,
@@ -73,26 +71,9 @@ import {
   withoutMaintenanceStarts,
 } from './step-guards.ts'
 import { migrationStep } from './migration-steps.ts'
-import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
 import { currentAttempt, isStarting } from '../../engine/questions/servers/exits.ts'
-import type { UnstableServer } from '../../engine/tracking/faults/unstable.ts'
 import { unstableStep } from './unstable-steps.ts'
 import { brokerStep, idsOf, type StepReason, type Step, type StepTarget } from '../../wording/step.ts'
-
-export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
-
-/** One or more faults of a kind, with the steps that fix them. Its wording is in status/problem-text.ts. */
-export interface Problem {
-  readonly kind: ProblemKind
-  /** The brokers that the problem is about. */
-  readonly brokers: readonly number[]
-  readonly quorum?: QuorumKind
-  readonly disk?: DiskProblem
-  readonly migration?: MigrationProblemName
-  readonly unstable?: UnstableServer
-  readonly deferral?: Deferral | undefined
-  readonly steps: readonly Step[]
-}
 
 /** The steps of all problems in order, without duplicates. */
 export function nextSteps(situation: Situation): readonly Step[] {

@@ -1,6 +1,6 @@
 /** Orders the problems of slow brokers. A slow broker still works, so a server or a disk that is down is more urgent. */
 import type { Situation } from '../../engine/situation.ts'
-import type { Problem, ProblemKind } from './next-steps.ts'
+import type { Problem, ProblemKind } from './problem.ts'
 
 const downKinds: ReadonlySet<ProblemKind> = new Set([
   'broker_unregistered',

@@ -2,6 +2,7 @@
  * The wording of stalled writes, canary failures, degraded brokers, broken links, stuck replicas and throttles.
  * advice/replication-faults.ts decides what to do about them.
  */
+import type { DiskProblem } from '../../engine/subjects/brokers/disk-problem.ts'
 import {
   degradedAdvice,
   maxNamedFaults,
@@ -30,7 +31,6 @@ import {
 } from '../../engine/subjects/brokers/degraded.ts'
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import type { SharedFlaps } from '../../engine/subjects/partitions/isr-flaps.ts'
-import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { everything, involvementIn, type PartitionOutage } from '../../engine/tracking/faults/involvement.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'

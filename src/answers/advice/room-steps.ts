@@ -2,12 +2,13 @@
  * The steps against full disks, in the order that ends the trouble: stop what fills them, make room on every disk, and
  * only then start a broker. A start lets writes flow again, and they would fill the disks that are left.
  */
+import type { DiskProblem } from '../../engine/subjects/brokers/disk-problem.ts'
 import { list, truncate } from '../../model/text/text.ts'
 import { isInternalTopic, mayBeCompacted } from '../../engine/questions/brokers/disk-usage.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { isFreeSpaceKnown } from '../../engine/questions/brokers/log-dirs.ts'
-import { isAboutToFail, type DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import { isAboutToFail } from '../../engine/subjects/brokers/disks.ts'
 import { toolsDuringFault } from '../../wording/commands.ts'
 import { downBrokerIds, isRecovery, repairBeforeStart } from './recovery.ts'
 import { withCommand, type AdviceLine } from '../../wording/sentences.ts'

@@ -1,7 +1,7 @@
 /** Says what fills a disk, and how to make room on it. */
+import type { DiskProblem } from '../../engine/subjects/brokers/disk-problem.ts'
 import { brokers, bytesText, durationText, list, truncate } from '../../model/text/text.ts'
 import { diskUsage, type Storage } from '../../engine/questions/brokers/disk-usage.ts'
-import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import type { DiskForecast } from '../../engine/subjects/disks/forecast.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { writerSteps } from './room-steps.ts'

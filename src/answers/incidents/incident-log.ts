@@ -1,10 +1,10 @@
 /** Connects the incident recorder to the store, and gives it the advice and the alerts of each moment. */
+import type { Decisions } from '../../engine/tracking/alert-lifecycle/alert-decision.ts'
 import { nextSteps } from '../advice/next-steps.ts'
 import type { UndeliveredReason } from '../../model/records/incident.ts'
 import { briefAdviceOf } from '../advice/full-advice.ts'
 import { shiftAlerts } from '../../engine/tracking/alert-lifecycle/time-shift.ts'
 import { alertEventOf, nextAlerts, type Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
-import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import { IncidentRecorder } from './recorder.ts'
 import { ClockFollower } from '../../model/time/time-shift.ts'
 import type { State, Store } from '../../engine/store.ts'

@@ -239,3 +239,16 @@ export function restartPlanOf(state: State, requestedAt?: number): RestartPlan {
     text: caveats.length === 0 ? undefined : caveats.join(' '),
   }
 }
+
+/** Turns a yes into a no, or into a forced yes that names its cost. */
+export function withOtherTurn(yes: StopAnswer, objection: string, isForced: boolean): StopAnswer {
+  const details = {
+    reasons: [...yes.reasons, { reason: 'turn' as const, text: objection, isAccepted: false }],
+    premises: yes.premises?.map((premise) =>
+      premise.premise === 'turn' ? { ...premise, status: 'fails' as const, text: objection } : premise,
+    ),
+  }
+  if (!isForced) return { answer: 'no', text: `Not yet: ${objection}.`, ...details, canWait: true }
+  const text = yes.isForced === true ? `${yes.text} Also, ${objection}.` : `Forced, although ${objection}.`
+  return { answer: 'yes', text, ...details, isForced }
+}

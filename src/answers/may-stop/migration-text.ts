@@ -1,11 +1,11 @@
 /** The sentences of may-stop during a migration to KRaft. */
+import type { MigrationObstacle } from '../../engine/questions/what-if/objections.ts'
 import { migrationClause, migrationLines } from '../advice/migration-steps.ts'
 import { textOf } from '../../wording/sentences.ts'
 import { migrationFlag } from '../../model/facts/migration.ts'
 import type { Stop } from '../../model/records/turns.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'
 import { hasLeftover, migrationProblems, type MigrationProblemName } from '../../engine/questions/migration/problems.ts'
-import type { MigrationObstacle } from '../../engine/questions/migration/stops.ts'
 import type { Situation } from '../../engine/situation.ts'
 
 const isProblem = (obstacle: MigrationObstacle): obstacle is MigrationProblemName => obstacle in migrationProblems

@@ -11,7 +11,6 @@ import type { LeasedTurns } from '../turns/leased-turns.ts'
 import type { State } from '../../engine/store.ts'
 import { releaseTurns } from '../turns/turns.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
-import type { StopAnswer } from './answers.ts'
 
 /** What one cluster's may-stop needs from the others. The check is synchronous, so that no turn slips in after it. */
 export interface OtherTurns {
@@ -161,17 +160,4 @@ function turnText({ servers, holder, until }: Turn, own: Holdings, other: Holdin
   const shared = hasSameId(own, other) ? 'cluster ID' : 'ZooKeeper ensemble'
   const expiry = timeOfDay(new Date(until.wall).toISOString())
   return `for ${serverListText(servers)} (${holder}, until ${expiry} UTC) in ${cluster}, which has the same ${shared}`
-}
-
-/** Turns a yes into a no, or into a forced yes that names its cost. */
-export function withOtherTurn(yes: StopAnswer, objection: string, isForced: boolean): StopAnswer {
-  const details = {
-    reasons: [...yes.reasons, { reason: 'turn' as const, text: objection, isAccepted: false }],
-    premises: yes.premises?.map((premise) =>
-      premise.premise === 'turn' ? { ...premise, status: 'fails' as const, text: objection } : premise,
-    ),
-  }
-  if (!isForced) return { answer: 'no', text: `Not yet: ${objection}.`, ...details, canWait: true }
-  const text = yes.isForced === true ? `${yes.text} Also, ${objection}.` : `Forced, although ${objection}.`
-  return { answer: 'yes', text, ...details, isForced }
 }

@@ -14,9 +14,9 @@ import type { LeasedTurns, TurnChange } from '../turns/leased-turns.ts'
 import type { State, Store } from '../../engine/store.ts'
 import { releaseTurns, takeTurn } from '../turns/turns.ts'
 import { optionKeys } from './server-names.ts'
-import { withOtherTurn, type OtherTurns } from './shared-turns.ts'
+import type { OtherTurns } from './shared-turns.ts'
 import { sharedTurns } from './stop-text.ts'
-import { decideStop, hasForce, type StopAnswer, type StopDecision } from './answers.ts'
+import { decideStop, hasForce, type StopAnswer, type StopDecision, withOtherTurn } from './answers.ts'
 
 export interface Caller {
   /** The default holder of the turn, used if the query has no `holder`. */

@@ -2,11 +2,12 @@
  * Lists what is coming, soonest first, and what would make the next failure worse, worst first. Also says what was
  * checked and what could not be, so that an empty list is not mistaken for a safe cluster.
  */
+import type { Affected } from '../../engine/questions/risks/affected.ts'
 import { brokers, count, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { FailureImpact } from '../../engine/subjects/redundancy/margins.ts'
 import type { RiskSeverity } from '../../engine/subjects/risks/config-kinds.ts'
-import type { Affected, RiskName } from '../../engine/questions/risks/kinds.ts'
+import type { RiskName } from '../../engine/questions/risks/kinds.ts'
 import { riskGaps, risksOf, type Risk, type RiskGaps } from '../../engine/questions/risks/risks.ts'
 import { marginCaveats } from '../../engine/questions/what-if/tolerance.ts'
 import {

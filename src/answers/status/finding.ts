@@ -2,12 +2,12 @@
  * A finding is one problem on the status page: its severity, its description and what to do. Part of the public JSON.
  */
 
-import type { Problem } from '../advice/next-steps.ts'
 import { forecastKinds } from '../../engine/tracking/faults/forecasts.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
 import { severities, type Severity } from '../../engine/records/faults.ts'
 import type { Step } from '../../wording/step.ts'
 import type { Wording } from '../../wording/sentences.ts'
+import type { Problem } from '../advice/problem.ts'
 
 export interface Finding {
   readonly severity: Severity

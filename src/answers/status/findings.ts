@@ -1,8 +1,9 @@
 /** Turns the faults into the findings of the status page, sorts them by severity and chooses the headline. */
 import { unconfirmedBrokers } from '../../engine/questions/brokers/unconfirmed.ts'
+import type { ProblemKind } from '../advice/problem.ts'
 import { slowClause } from '../advice/replication-clauses.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
-import { problemsOf, type ProblemKind } from '../advice/next-steps.ts'
+import { problemsOf } from '../advice/next-steps.ts'
 import { adviceOf } from '../advice/step-text.ts'
 import type { State } from '../../engine/store.ts'
 import { faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'

@@ -1,5 +1,5 @@
 /** Lists the consumer groups that have an alert. They are shown first, but do not change the level of the cluster. */
-import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
+import type { Decisions } from '../../engine/tracking/alert-lifecycle/alert-decision.ts'
 import { alertKeyOf, isFiring } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { runbookPathOf } from '../../model/text/runbook-link.ts'
 import { truncate } from '../../model/text/text.ts'

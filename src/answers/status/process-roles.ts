@@ -1,5 +1,5 @@
 /** Groups the servers of a status by process. The `status` command loads this file, so it imports no engine code. */
-import type { ServerStatus } from './servers.ts'
+import type { ServerStatus } from './server-status.ts'
 
 /** The roles of one process: a single server, or the broker and the controller of a combined node. */
 export type ProcessRoles = readonly [ServerStatus, ...ServerStatus[]]

@@ -6,7 +6,8 @@ import { timeOfDay, count, capitalize, durationText } from '../../model/text/tex
 import { failoverLine } from './failover-line.ts'
 import type { FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
-import type { NodeStatus, ServerStatus } from './servers.ts'
+import type { ServerStatus } from './server-status.ts'
+import type { NodeStatus } from './servers.ts'
 import type { GroupAlertsStatus, GroupProblemStatus, Status } from './status-json.ts'
 
 /** A piece of text, optionally with its style on the page. The terminal ignores the style. */

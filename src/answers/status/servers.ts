@@ -10,7 +10,6 @@ import { isThrottled } from '../../model/facts/throttling.ts'
 import { asProbed, downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import type { State } from '../../engine/store.ts'
 import { sessionAliveText } from '../advice/failover-text.ts'
-import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { brokerFailure, isClosedInHandshake } from '../../engine/situation.ts'
@@ -22,26 +21,7 @@ import { symptoms } from '../advice/replication-clauses.ts'
 import { failureClause } from '../advice/lifecycle-text.ts'
 import { processesOf } from './process-roles.ts'
 import { slowStartMs } from '../../engine/subjects/server-lifecycle/attempt.ts'
-
-/** A broker, a ZooKeeper server or a KRaft controller. Part of the public JSON. */
-export interface ServerStatus {
-  readonly kind: 'broker' | 'zookeeper' | 'controller'
-  /** For example `broker 1` or `ZooKeeper zk1:2181`. */
-  readonly name: string
-  /** The id of a broker, or the node id of a controller if it is known. A combined node has the same id in both roles. */
-  readonly id?: number | undefined
-  readonly address?: string | undefined
-  readonly state: 'up' | 'down' | 'unknown'
-  /** Why the server is down, with the same values as the `reason` label of the metrics. */
-  readonly reason?: string | undefined
-  /** Why the broker is degraded, with the same values as the `reason` label of `kafka_ha_broker_degraded`. */
-  readonly degraded?: DegradedReason | undefined
-  readonly text: string
-  /** Seconds until the session of an unresponsive broker expires and Kafka elects new leaders. */
-  readonly givenUpInSeconds?: number | undefined
-  /** The seconds until the broker's old ZooKeeper session expires. If the broker is started before then, it exits. */
-  readonly refusedForSeconds?: number | undefined
-}
+import type { ServerStatus } from './server-status.ts'
 
 /**
  * The servers on one host. A server is shown as a node of its own if its host is unknown, or if that host runs several

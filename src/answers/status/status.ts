@@ -2,7 +2,7 @@
  * Builds the status: what the page, `/api/v1/status` and `kafka-ha-exporter status` show. All sentences are made on the
  * server, so that the three always agree.
  */
-import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
+import type { Decisions } from '../../engine/tracking/alert-lifecycle/alert-decision.ts'
 import type { StateFileProblem } from '../../model/records/state-file.ts'
 import type { State } from '../../engine/store.ts'
 import { followedLogs, serversOfOrigin, type FollowedLogs } from '../../engine/questions/log-files.ts'

@@ -1,7 +1,7 @@
 /** The sidecar's two routes. Both only read. */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { sidecarPath } from '../../model/facts/sidecar-page.ts'
-import type { Authenticate } from '../../outputs/web/contract.ts'
+import type { Authenticate } from '../../outputs/web/http/basic-auth.ts'
 import type { Feed } from './feed.ts'
 
 /** `authenticate` returns undefined if no password is needed. */

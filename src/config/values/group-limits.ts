@@ -1,11 +1,8 @@
-/** Parses the entries of `group.limits`, and checks them against the other options of their cluster. */
-import { defaultGroupLimits, type GroupLimit, type GroupLimits } from '../../model/settings/group-limits.ts'
-import { memoize } from '../../model/helpers/memoize.ts'
+/** Parses the entries of `group.limits`. */
+import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { show, type Invalid } from './invalid.ts'
-import { checkAgainstOptions, entryList, placeText, type EntryReader, type Written } from './limit-entries.ts'
-import { mistakesIn } from './limit-mistakes.ts'
+import { entryList, type EntryReader, type Written } from './limit-entries.ts'
 import { parseNames } from './limit-names.ts'
-import type { Validator } from '../validator.ts'
 import { duration, type ValueType } from './values.ts'
 
 export interface LimitEntry extends Omit<GroupLimit, 'maxLagMs'>, Written {
@@ -76,25 +73,4 @@ function parseCount(given: unknown): number | Invalid {
   const count = typeof given === 'string' && /^\d[\d_]*$/.test(given) ? Number(given.replaceAll('_', '')) : given
   const isCount = typeof count === 'number' && Number.isSafeInteger(count) && count > 0
   return isCount ? count : { problem: `${show(given)} is not a whole number above 0: write only digits, as in 50000` }
-}
-
-/** Memoized, because the clusters of a fleet usually share one list. */
-const mistakesOf = memoize(mistakesIn)
-
-export function groupLimitsConfig(validator: Validator): GroupLimits {
-  const { settings, warn } = validator
-  const { 'group.limits': entries, 'group.max-lag': maxLagMs } = settings
-  for (const { entry, key, text } of mistakesOf(entries)) warn('group.limits', `${placeText(entry, key)}: ${text}`)
-  checkAgainstOptions('group.limits', entries, validator)
-  if (entries.length > 0 && !settings['source.groups']) warn('group.limits', 'is not applied: --source.groups is off')
-  return {
-    entries: entries.map((entry) => limitOf(entry, maxLagMs)),
-    byDefault: { ...defaultGroupLimits.byDefault, maxLagMs },
-  }
-}
-
-/** Leaves out how the entry was written, so that a reload compares only its meaning. */
-function limitOf(parsed: LimitEntry, defaultLagMs: number): GroupLimit {
-  const { entry, groups, topics, maxLagMs = defaultLagMs, maxRecords, waitMs, severity, labels, isIgnored } = parsed
-  return { entry, groups, topics, maxLagMs, maxRecords, waitMs, severity, labels, isIgnored }
 }

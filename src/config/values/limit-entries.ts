@@ -1,10 +1,8 @@
 /** What `group.limits` and `topic.limits` share: a list of entries, each with names, limits and routing labels. */
-import { isExactName, type GroupLimit } from '../../model/settings/group-limits.ts'
-import { selectorOf } from '../../model/settings/name-filter.ts'
+import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { nearest } from '../input/nearest.ts'
 import { parseYaml, writtenAs } from '../input/yaml.ts'
-import type { Validator } from '../validator.ts'
-import { invisibleIn, isInvalid, show, showName, type Invalid } from './invalid.ts'
+import { invisibleIn, isInvalid, showName, type Invalid } from './invalid.ts'
 import { noValue, parseLabels } from './limit-names.ts'
 import { isMapping, oneOf, toggle, type Shape, type ValueType } from './values.ts'
 
@@ -25,7 +23,7 @@ export interface Written {
   readonly hasLines: boolean
 }
 
-interface Entry extends Written, Pick<GroupLimit, 'topics' | 'labels' | 'isIgnored'> {
+export interface Entry extends Written, Pick<GroupLimit, 'topics' | 'labels' | 'isIgnored'> {
   readonly groups?: readonly string[]
 }
 
@@ -144,24 +142,4 @@ function hintFor(
   if (value === null && near === undefined && !hints.has(key))
     return 'a comma ends the value before it: write several names as a list, as in [orders, billing]'
   return hints.get(key) ?? (near === undefined ? `use ${keys.join(', ')}` : `did you mean ${near}?`)
-}
-
-/** Refuses the names that a filter hides, and the labels that another option sets too. */
-export function checkAgainstOptions(
-  list: 'group.limits' | 'topic.limits',
-  entries: readonly Entry[],
-  { settings, problem }: Validator,
-): void {
-  for (const entry of entries) {
-    const { groups = [], topics, labels, isIgnored } = entry
-    for (const key of isIgnored ? [] : (['group', 'topic'] as const)) {
-      const isExported = selectorOf({ filter: settings[`${key}.filter`], exclude: settings[`${key}.exclude`] })
-      for (const name of (key === 'group' ? groups : topics).filter((name) => isExactName(name) && !isExported(name)))
-        problem([list], `${placeText(entry, key)}: --${key}.filter or --${key}.exclude hides ${show(name)}`)
-    }
-    for (const option of ['kafka.labels', 'alert.labels'] as const) {
-      for (const [name] of settings[option].filter(([name]) => Object.hasOwn(labels, name)))
-        problem([list], `${placeText(entry, 'labels')}: --${option} sets ${show(name)} too: rename one of the two`)
-    }
-  }
 }

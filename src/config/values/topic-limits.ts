@@ -1,10 +1,7 @@
-/** Parses the entries of `topic.limits`, and checks them against the other options of their cluster. */
-import { matcherOf } from '../../model/settings/group-limits.ts'
+/** Parses the entries of `topic.limits`. */
 import type { TopicLimit } from '../../model/settings/topic-limits.ts'
-import type { Validator } from '../validator.ts'
 import { lagLimit } from './group-limits.ts'
-import { show } from './invalid.ts'
-import { checkAgainstOptions, entryList, placeText, type EntryReader, type Written } from './limit-entries.ts'
+import { entryList, type EntryReader, type Written } from './limit-entries.ts'
 import { parseNames } from './limit-names.ts'
 import type { ValueType } from './values.ts'
 
@@ -39,28 +36,4 @@ function parseEntry({ written, refuse, read, readIgnore, readRouting }: EntryRea
     ...readRouting(),
     isIgnored,
   }
-}
-
-export function topicLimitsConfig(validator: Validator): readonly TopicLimit[] {
-  const { settings, warn } = validator
-  const entries = settings['topic.limits']
-  checkAgainstOptions('topic.limits', entries, validator)
-  const matchers = entries.map(({ topics }) => matcherOf(topics))
-  entries.forEach((entry, i) => {
-    // A pattern that matches the text of another, stars included, matches every name that the other matches.
-    for (const name of entry.topics) {
-      const first = matchers.findIndex((matches) => matches(name)) + 1
-      const text = `${show(name)} never applies, because entry ${first} matches first: move it above entry ${first}`
-      if (first <= i) warn('topic.limits', `${placeText(entry, 'topic')}: ${text}`)
-    }
-  })
-  if (entries.length > 0 && !settings['source.offsets']) warn('topic.limits', 'is not applied: --source.offsets is off')
-  // Leave out how the entry was written, so that a reload compares only its meaning.
-  return entries.map(({ entry, topics, maxSilenceMs, severity, labels }) => ({
-    entry,
-    topics,
-    maxSilenceMs,
-    severity,
-    labels,
-  }))
 }

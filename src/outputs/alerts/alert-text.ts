@@ -1,5 +1,6 @@
 /** What one alert says about its own subject: the problem, and any advice that the cluster's next steps do not give. */
-import { nextSteps, problemsOf, type Problem } from '../../answers/advice/next-steps.ts'
+import { nextSteps, problemsOf } from '../../answers/advice/next-steps.ts'
+import type { Problem } from '../../answers/advice/problem.ts'
 import { isRecovery } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import { labelWords, type Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'

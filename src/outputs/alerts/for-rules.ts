@@ -1,6 +1,7 @@
 /** Keeps what Prometheus' rules read from the exporter: the decision on each alert, and the texts of those that fire. */
 import { createHash } from 'node:crypto'
-import { nextDecisions, noDecisions, type Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
+import type { Decisions } from '../../engine/tracking/alert-lifecycle/alert-decision.ts'
+import { nextDecisions, noDecisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import { limited } from '../../engine/tracking/alert-lifecycle/limits.ts'
 import {
   alertKeyOf,

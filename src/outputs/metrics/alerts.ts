@@ -2,9 +2,10 @@
  * The metric families that the alert rules and the dashboards read: the exporter's decisions, their texts, and the
  * verdict.
  */
+import { alertStates, type AlertDecision } from '../../engine/tracking/alert-lifecycle/alert-decision.ts'
 import { templateSafe } from '../alerts/chat-safe.ts'
 import type { RuleText } from '../alerts/for-rules.ts'
-import { alertStates, noDecisions, type AlertDecision } from '../../engine/tracking/alert-lifecycle/decisions.ts'
+import { noDecisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
 import type { State } from '../../engine/store.ts'
 import { isNoTopicWritable } from '../../engine/questions/partitions/extent.ts'

@@ -3,8 +3,9 @@ import type { State } from '../../engine/store.ts'
 import { canaryCauses } from '../../engine/subjects/canary/causes.ts'
 import type { BrokerTotals } from '../../engine/subjects/canary/history.ts'
 import { canaryOutcomes, brokersWithoutCanary } from '../../engine/questions/canary/results.ts'
-import { aggregation, counter, gauge, histogram, labelText, perKey, scalarGauge, series } from './family.ts'
+import { aggregation, counter, gauge, histogram, perKey, scalarGauge, series } from './family.ts'
 import type { Family } from './family.ts'
+import { labelText } from './label-text.ts'
 
 const steps = ['produce', 'consume'] as const
 

@@ -3,7 +3,8 @@
  * family has a label of the same name, the family's label becomes `exported_NAME`, which is how Prometheus resolves a
  * conflict with a target label.
  */
-import { labelText, type Columns, type Family, type Row } from './family.ts'
+import type { Columns, Family, Row } from './family.ts'
+import { labelText } from './label-text.ts'
 import { LabelColumn } from './labels.ts'
 
 export type Labels = Readonly<Record<string, string>>

@@ -2,8 +2,9 @@
 import { dataLossNoteMs, eventsWithin, type DataLoss, type TopicEvent } from '../../model/records/data-loss.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { Layout } from '../../model/facts/topology.ts'
-import { aggregation, bounded, columnGauge, firstOf, labelText, maxSeries, series } from './family.ts'
+import { aggregation, bounded, columnGauge, firstOf, maxSeries, series } from './family.ts'
 import type { Bounded, Family } from './family.ts'
+import { labelText } from './label-text.ts'
 import { LabelColumn } from './labels.ts'
 
 /**

@@ -1,9 +1,10 @@
 /** Families for failovers: which servers failed, why, and how long each phase took. */
 import type { State } from '../../engine/store.ts'
 import { phasesOf } from '../../engine/tracking/failovers/failovers.ts'
-import { aggregation, counter, gauge, histogram, labelText, series, type Family, type Row } from './family.ts'
+import { aggregation, counter, gauge, histogram, series, type Family, type Row } from './family.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import type { FailedServer, Failover } from '../../engine/records/failovers.ts'
+import { labelText } from './label-text.ts'
 
 const labels = ['kind', 'member', 'cause']
 

@@ -3,6 +3,7 @@
  */
 import type { Histogram } from '../../model/helpers/histogram.ts'
 import type { State } from '../../engine/store.ts'
+import { labelText } from './label-text.ts'
 import type { LabelColumn } from './labels.ts'
 
 /** One series: its label pairs as text (`a="b",c="d"`, empty for none) and its value. */
@@ -34,13 +35,6 @@ export interface Family {
   columns?(state: State): Columns | undefined
 }
 
-export function labelText(labels: Readonly<Record<string, string | number>>): string {
-  let text = ''
-  for (const name of Object.keys(labels))
-    text += `${text === '' ? '' : ','}${name}="${escapeLabel(String(labels[name]))}"`
-  return text
-}
-
 export function series(labels: Readonly<Record<string, string | number>>, value: number): Row {
   return { labels: labelText(labels), value }
 }
@@ -52,11 +46,6 @@ export function series(labels: Readonly<Record<string, string | number>>, value:
 export const maxLabelBytes = 200
 
 export const fitsLabel = (value: string): boolean => Buffer.byteLength(value) <= maxLabelBytes
-
-function escapeLabel(value: string): string {
-  if (!/[\\\n"]/.test(value)) return value
-  return value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"')
-}
 
 /**
  * How to combine the values of several exporters that watch one cluster. Every help text includes one of these

@@ -3,7 +3,8 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import type { State } from '../../engine/store.ts'
 import { truncate } from '../../model/text/text.ts'
 import { forecastsOf } from '../../engine/tracking/faults/forecasts.ts'
-import { aggregation, gauge, labelText, series, type Family } from './family.ts'
+import { aggregation, gauge, series, type Family } from './family.ts'
+import { labelText } from './label-text.ts'
 
 const maxSeries = 100
 /** Keeps the label `subject` below `maxLabelBytes`. */

@@ -18,7 +18,6 @@ import {
   firstOf,
   gauge,
   heldHelp,
-  labelText,
   series,
   maxSeries,
   perKey,
@@ -31,6 +30,7 @@ import {
   type Worst,
 } from './family.ts'
 import { groupVerdictFamilies } from './group-verdicts.ts'
+import { labelText } from './label-text.ts'
 import { LabelColumn } from './labels.ts'
 import { smallest } from './partitions.ts'
 

@@ -1,7 +1,8 @@
 /** Families for what grows without a known limit: replicas that are not compacted, and producer ids. */
 import { compactionStops, subjectOf } from '../../engine/tracking/faults/compaction.ts'
 import { producerIdRate } from '../../engine/tracking/faults/producer-ids.ts'
-import { aggregation, gauge, labelText, scalarGauge, type Family } from './family.ts'
+import { aggregation, gauge, scalarGauge, type Family } from './family.ts'
+import { labelText } from './label-text.ts'
 
 export const growthFamilies: readonly Family[] = [
   gauge(

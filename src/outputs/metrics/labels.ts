@@ -2,7 +2,7 @@
 import type { Layout } from '../../model/facts/topology.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { EncodedText } from './bytes.ts'
-import { labelText } from './family.ts'
+import { labelText } from './label-text.ts'
 
 /**
  * Memoizes the label text until the list of topics and partitions changes. Topics that the filter excludes have no

@@ -11,7 +11,6 @@ import {
   aggregation,
   bounded,
   counter,
-  labelText,
   maxSeries,
   scalarGauge,
   series,
@@ -19,6 +18,7 @@ import {
   type Family,
   type Worst,
 } from './family.ts'
+import { labelText } from './label-text.ts'
 
 /** Counts of partitions that are offline, under-replicated or being reassigned. */
 export const partitionFamilies: readonly Family[] = [

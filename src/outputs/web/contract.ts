@@ -11,6 +11,7 @@ import type { RestartPlan } from '../../answers/may-stop/answers.ts'
 import type { TurnRequests } from '../../answers/may-stop/turn-requests.ts'
 import type { Scraper } from '../../model/sources.ts'
 import type { AccessPolicy } from './http/access.ts'
+import type { Authenticate } from './http/basic-auth.ts'
 
 /**
  * The exposition in pieces, each sent as soon as it is rendered. A chunk should render in well under a millisecond, yet
@@ -129,6 +130,3 @@ export const defaultWebLimits: WebLimits = { maxScrapes: 40, responseTimeoutMs: 
  * clusters together cannot use up the connections.
  */
 export const maxScrapesOfCluster = 8
-
-/** Checks an Authorization header. `busy` means that too many password checks are queued. */
-export type Authenticate = (authorization: string | undefined) => Promise<'ok' | 'denied' | 'busy'>

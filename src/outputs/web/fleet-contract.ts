@@ -1,7 +1,7 @@
 /** What the web server gets of the fleet: the clusters that the process watches now, and the reload. */
 import type { Clock } from '../../model/time/instant.ts'
 import type { Chunks, Reload, WebDeps } from './contract.ts'
-import type { EvictionDeps } from './evictions/evictions.ts'
+import type { EvictionDeps } from './evictions/contract.ts'
 
 /** The dependencies that belong to the process, and are the same for all clusters. */
 type OfProcess =

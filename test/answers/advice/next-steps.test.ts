@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { State } from '../../../src/engine/store.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
-import type { DiskProblem } from '../../../src/engine/subjects/brokers/disks.ts'
+import type { DiskProblem } from '../../../src/engine/subjects/brokers/disk-problem.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import {
   beforeAnything,

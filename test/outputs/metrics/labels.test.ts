@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
-import { labelText } from '../../../src/outputs/metrics/family.ts'
+import { labelText } from '../../../src/outputs/metrics/label-text.ts'
 import { processMetrics } from '../../../src/outputs/metrics/process.ts'
 import { render } from '../../../src/outputs/metrics/render.ts'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { catalogue } from '../../../src/outputs/metrics/catalogue.ts'
-import { columnGauge, labelText, type Family } from '../../../src/outputs/metrics/family.ts'
+import { columnGauge, type Family } from '../../../src/outputs/metrics/family.ts'
+import { labelText } from '../../../src/outputs/metrics/label-text.ts'
 import { LabelColumn, TopicLabels } from '../../../src/outputs/metrics/labels.ts'
 import { render } from '../../../src/outputs/metrics/render.ts'
 import { layoutOf, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'

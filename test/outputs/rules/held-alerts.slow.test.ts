@@ -1,7 +1,8 @@
 /** The series in which the exporter holds its decisions, and the rules that pass them on. */
 import { describe, expect, it } from 'vitest'
+import type { AlertDecision } from '../../../src/engine/tracking/alert-lifecycle/alert-decision.ts'
 import { alertKeyOf } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
-import { noDecisions, type AlertDecision } from '../../../src/engine/tracking/alert-lifecycle/decisions.ts'
+import { noDecisions } from '../../../src/engine/tracking/alert-lifecycle/decisions.ts'
 import { HeldAlerts, type HeldAlert } from '../../../src/engine/tracking/alert-lifecycle/held.ts'
 import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { heldAlertSection } from '../../../src/outputs/state-file/alerts-section.ts'

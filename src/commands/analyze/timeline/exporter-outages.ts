@@ -4,6 +4,7 @@
  */
 import { pageTextOfLogLine, type KindName } from '../../../answers/journal/kinds.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
+import type { OutageGroup } from './groups.ts'
 import { loggedProcessKey } from './processes.ts'
 import type { ExplainedOutage } from './causes.ts'
 import {
@@ -15,7 +16,6 @@ import {
   type ExporterView,
 } from './exporter.ts'
 import type { OwnLogs } from './own-log.ts'
-import type { FailoverFacts } from './phases.ts'
 import { openEnd, sameEventMs } from './timing.ts'
 import type { LoggedProcess, How, PhaseName } from './types.ts'
 
@@ -142,7 +142,11 @@ const steps: Partial<Record<KindName, PhaseName>> = {
 type PhaseLines = readonly [name: PhaseName, text: string, lines: readonly TimedEvent[]]
 
 /** The steps of a failover that come from the exporter's log, including the impact on partitions. */
-export function stepsOf({ group: { outages }, isNewestAt, exporterView }: FailoverFacts): readonly PhaseLines[] {
+export function stepsOf(
+  { outages }: OutageGroup,
+  exporterView: ExporterView,
+  isNewestAt: (at: number) => boolean,
+): readonly PhaseLines[] {
   const impact = exporterView.unavailable
     .filter(({ from }) => isNewestAt(from + sameEventMs))
     .flatMap(({ proof }) => proof)

@@ -71,7 +71,8 @@ export function phasesOf(facts: FailoverFacts): FailoverPhase[] {
   addLeaders(facts, add)
   addIsr(facts, add)
   const existing = new Set(phases.map(({ name }) => name))
-  for (const [name, text, lines] of stepsOf(facts)) if (!existing.has(name)) add(name, text, lines)
+  const ofExporter = stepsOf(facts.group, facts.exporterView, facts.isNewestAt)
+  for (const [name, text, lines] of ofExporter) if (!existing.has(name)) add(name, text, lines)
   return phases.sort((a, b) => a.at - b.at || phaseNames.indexOf(a.name) - phaseNames.indexOf(b.name))
 }
 

@@ -1,7 +1,7 @@
 /** What the history of a log directory's free space covers. */
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
-import type { DiskProblem } from '../../subjects/brokers/disks.ts'
+import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
 import { coversADay, coversAnHour, mayFillUnseen } from '../../subjects/disks/forecast.ts'
 import { noSpaceHistory, type SpaceHistory } from '../../subjects/disks/space-history.ts'
 

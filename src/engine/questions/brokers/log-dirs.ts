@@ -1,6 +1,7 @@
 /** Lists the log directories that need an operator: those that brokers report, and those that only the metadata shows. */
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
-import { lastLogDirs, type DiskProblem } from '../../subjects/brokers/disks.ts'
+import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
+import { lastLogDirs } from '../../subjects/brokers/disks.ts'
 
 /**
  * How long the controller may take to react to a change. It is long enough for a new controller to load a large

@@ -4,25 +4,12 @@
  * assumes the next step in Kafka's manual.
  */
 import { quorumProofs } from '../quorum/proof.ts'
-import type { PremiseResult, Objection, StopQuestion } from '../what-if/objections.ts'
+import type { PremiseResult, Objection, StopQuestion, MigrationObstacle } from '../what-if/objections.ts'
 import { frozenAfterMs } from '../../subjects/migration/memory.ts'
 import { notifiesBrokers } from './notifications.ts'
 import { migrationOf, type Migration } from './phase.ts'
-import {
-  hasLeftover,
-  migrationProblems,
-  problemsOfMigration,
-  type MigrationProblem,
-  type MigrationProblemName,
-  type Row,
-} from './problems.ts'
+import { hasLeftover, migrationProblems, problemsOfMigration, type MigrationProblem, type Row } from './problems.ts'
 import { canHarm, compareSettings } from './settings.ts'
-
-/** Something that the answer depends on, but that the exporter cannot see. */
-export type UncheckedFact = 'znode' | 'epoch' | 'flags' | 'zookeeper' | 'finalization'
-
-/** What a migration objection is about: a problem, a fact that could not be checked, or the metadata load. */
-export type MigrationObstacle = MigrationProblemName | UncheckedFact | 'loading'
 
 const refused = (migration: MigrationObstacle): Objection => ({ cause: 'migration', migration })
 const unchecked = (migration: MigrationObstacle): Objection => ({ cause: 'migration_unchecked', migration })

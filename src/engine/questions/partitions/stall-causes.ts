@@ -4,7 +4,7 @@
  */
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
-import type { DiskProblem } from '../../subjects/brokers/disks.ts'
+import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
 import { unexplainedStalls } from '../../subjects/partitions/unexplained-stalls.ts'
 import { timeToReactMs } from '../brokers/failover-timing.ts'
 import { logDirProblems } from '../brokers/log-dirs.ts'

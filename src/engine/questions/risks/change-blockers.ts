@@ -3,8 +3,8 @@
  * a higher min ISR rejects writes, and a restart takes partitions offline.
  */
 import { isHeld } from '../../../model/records/turns.ts'
-import type { DiskProblem } from '../../subjects/brokers/disks.ts'
 import { hasStuckRequest, type Broker } from '../../subjects/brokers/details.ts'
+import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
 import { lostQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 

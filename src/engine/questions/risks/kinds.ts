@@ -5,6 +5,7 @@
  */
 import { misconfiguredTopics } from '../groups/internal-topics.ts'
 import type { Situation } from '../../situation.ts'
+import type { Affected } from './affected.ts'
 import { leaderImbalance } from './leader-imbalance.ts'
 import { canaryOnlyBrokers, leftOverThrottle, removedButRegistered, weakCanary } from './leftovers.ts'
 import { worstRackFailure, singleCopyTopics, smallQuorum } from './redundancy.ts'
@@ -23,11 +24,6 @@ import {
   type ConfigRiskRow,
   type NamedRisk,
 } from '../../subjects/risks/config-kinds.ts'
-
-export interface Affected {
-  /** The topics or the broker ids. Empty for the cluster. */
-  readonly names: readonly string[]
-}
 
 /** A risk that also depends on the state of the cluster. Its result may have more fields, for the wording. */
 export interface StateRiskRow {

@@ -4,7 +4,7 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { isHeld } from '../../../model/records/turns.ts'
 import type { Situation } from '../../situation.ts'
-import type { Affected } from './kinds.ts'
+import type { Affected } from './affected.ts'
 
 /** The fewest extra partitions that count as an imbalance. Fewer hardly change the load of a broker. */
 const minExtraLeaders = 5

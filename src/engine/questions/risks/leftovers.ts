@@ -9,8 +9,8 @@ import { highestMinIsr, minReplicationFactor } from '../../../model/facts/config
 import { topicsByName } from '../../../model/facts/topology.ts'
 import type { ThrottleKeys } from '../../subjects/partitions/throttles.ts'
 import type { Situation } from '../../situation.ts'
-import type { Affected } from './kinds.ts'
 import { areReplicasCopies } from '../../../model/facts/service.ts'
+import type { Affected } from './affected.ts'
 
 /**
  * Finds a replication throttle that remains although no reassignment runs. A throttle needs both the topics' replica

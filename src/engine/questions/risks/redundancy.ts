@@ -10,8 +10,8 @@ import { worstFailures } from '../what-if/worst-failures.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import { isSmallQuorum, type QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { Situation } from '../../situation.ts'
-import type { Affected } from './kinds.ts'
 import { areReplicasCopies } from '../../../model/facts/service.ts'
+import type { Affected } from './affected.ts'
 
 export function smallQuorum(kind: QuorumKind) {
   return (situation: Situation): (Affected & { readonly voters: number }) | undefined => {

@@ -3,7 +3,8 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import type { ConfigRisk } from '../../subjects/risks/config-risks.ts'
 import type { RiskSeverity } from '../../subjects/risks/config-kinds.ts'
-import { riskKinds, riskNames, type Affected, type RiskDetail, type RiskKind, type RiskName } from './kinds.ts'
+import type { Affected } from './affected.ts'
+import { riskKinds, riskNames, type RiskDetail, type RiskKind, type RiskName } from './kinds.ts'
 
 export type Risk<Kinds extends RiskKind = RiskKind> = {
   [Kind in Kinds]: RiskName & {

@@ -1,8 +1,9 @@
 /** Looks up the record of a server (subjects/server-lifecycle/lifecycle.ts): its state, and why it exited or cannot start. */
 import type { Situation } from '../../situation.ts'
 import type { ServerExit } from '../../subjects/brokers/exit-causes.ts'
-import { lifecycleKey, type ServerLifecycle, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
-import { isInProgress, type StartAttempt } from '../../subjects/server-lifecycle/attempt.ts'
+import { lifecycleKey, type ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
+import { isInProgress } from '../../subjects/server-lifecycle/attempt.ts'
+import type { StartAttempt, ServerOutage } from '../../subjects/server-lifecycle/server-outage.ts'
 
 type Known = Pick<Situation, 'history'>
 

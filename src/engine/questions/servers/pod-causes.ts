@@ -1,8 +1,8 @@
 /** Decides which of Kubernetes' reports explains a server's failure. A report never decides whether a server is up. */
 import { obstacleGraceMs, terminationSlackMs, type PodReport, type PodState } from '../../../model/facts/pod-state.ts'
 import type { Situation } from '../../situation.ts'
-import type { ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { wallOf } from '../../../model/time/instant.ts'
+import type { ServerOutage } from '../../subjects/server-lifecycle/server-outage.ts'
 
 /** `id` is a node id, or the address of a ZooKeeper server or controller. */
 export function podOfServer({ history }: Situation, id: string): PodState | undefined {

@@ -7,7 +7,7 @@
  */
 import type { Stop } from '../../../model/records/turns.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
-import type { MigrationObstacle } from '../migration/stops.ts'
+import type { MigrationProblemName } from '../migration/problems.ts'
 import type { Watched } from '../../situation.ts'
 
 /** A yes needs every premise that applies to the servers. These names are part of the public JSON. */
@@ -270,3 +270,9 @@ export interface StopQuestion {
   /** The monotonic arrival time (ms) of a request that takes a turn. undefined if the request takes no turn. */
   readonly takenAt: number | undefined
 }
+
+/** What a migration objection is about: a problem, a fact that could not be checked, or the metadata load. */
+export type MigrationObstacle = MigrationProblemName | UncheckedFact | 'loading'
+
+/** Something that the answer depends on, but that the exporter cannot see. */
+export type UncheckedFact = 'znode' | 'epoch' | 'flags' | 'zookeeper' | 'finalization'

@@ -15,7 +15,7 @@ import {
 } from '../../../model/facts/exit-lines.ts'
 import type { FailureReason } from '../../../model/helpers/result.ts'
 import { isPortClosed } from './brokers.ts'
-import type { DiskProblem } from './disks.ts'
+import type { DiskProblem } from './disk-problem.ts'
 import { errorOf, messageOf } from './exit-quotes.ts'
 
 /** An exit cause. It is reported only with positive evidence: the broker's last disk report, or a line in its log. */

@@ -4,8 +4,9 @@ import { wallOf, type Instant } from '../../../model/time/instant.ts'
 import { connectionMaxAgeMs, connectionOf, sessionMaxAgeMs } from '../../../model/facts/sessions.ts'
 import type { View } from '../../../model/view.ts'
 import { canHoldSessions, leadingServer } from '../../../model/facts/zookeeper.ts'
+import type { BrokerSession, SessionContext } from './broker-session.ts'
 import type { BrokerVerdicts } from './brokers.ts'
-import type { BrokerSession, SessionContext, SessionHistory } from './sessions.ts'
+import type { SessionHistory } from './sessions.ts'
 
 export interface LiveSession {
   readonly session: string

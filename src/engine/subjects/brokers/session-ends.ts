@@ -4,9 +4,9 @@
  */
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
+import type { AnnouncedExpiry, BrokerSession, SessionContext } from './broker-session.ts'
 import { firstFailedProbeAt, unresponsiveMs, type ResponseHistory } from './responses.ts'
 import { defaultSessionTimeoutMs, minSessionShare, shortestZookeeperTimeoutMs } from './session-timeout.ts'
-import type { AnnouncedExpiry, BrokerSession, SessionContext } from './sessions.ts'
 
 /** `closed`: the client closed the session. `expired`: the session timed out. */
 export type EndKind = 'closed' | 'expired'

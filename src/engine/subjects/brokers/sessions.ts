@@ -9,7 +9,8 @@ import { sessionMaxAgeMs, timeoutOf, type SessionDump, type Sessions } from '../
 import type { FactName, Observed, View } from '../../../model/view.ts'
 import type { Registration, Znodes } from '../../../model/facts/znodes.ts'
 import { leadingServer } from '../../../model/facts/zookeeper.ts'
-import { hasAnsweredLastProbe, isProbeLate, type BrokerVerdicts } from './brokers.ts'
+import type { AnnouncedExpiry, BrokerSession, SessionContext } from './broker-session.ts'
+import { hasAnsweredLastProbe, isProbeLate } from './brokers.ts'
 import { metadataFetchOf } from './fetches.ts'
 import { isLeaderDump, type AcceptedDump } from './leader-dump.ts'
 import { lastResponseAt, nextResponseHistory, type ResponseHistory } from './responses.ts'
@@ -56,13 +57,6 @@ export function noSessions(now: number): SessionHistory {
     leaderChangedAt: now,
     changedAt: now,
   }
-}
-
-export interface SessionContext {
-  readonly view: View
-  readonly brokers: BrokerVerdicts
-  readonly brokersBefore: BrokerVerdicts
-  readonly now: Instant
 }
 
 export function nextSessions(before: SessionHistory, arrived: FactName, context: SessionContext): SessionHistory {
@@ -335,41 +329,7 @@ function hasAnsweredSince(
   return answering.lastUnresponsive === undefined || answering.lastUnresponsive.to < since.mono
 }
 
-/** When a session will expire unless its client renews it, according to the leader's `dump`. */
-export interface AnnouncedExpiry {
-  /** Unix ms. */
-  readonly expiresAt: number
-  readonly errorMs: number
-  /** When the dump was requested. */
-  readonly at: Instant
-  readonly epoch: number | undefined
-}
-
 function announcedIn(dump: SessionDump | undefined, session: string): AnnouncedExpiry | undefined {
   const listed = dump?.sessions.get(session)
   return dump && listed && { expiresAt: listed.expiresAt, errorMs: dump.errorMs, at: dump.at, epoch: dump.epoch }
-}
-
-/** The newest known session of a broker. */
-export interface BrokerSession {
-  readonly session: string
-  /** The zxid that created the broker's registration. */
-  readonly czxid: bigint
-  /** `mono` ms at which the exporter first saw this session. */
-  readonly foundAt: number
-  readonly seenAt: Instant
-  /**
-   * The id of the exporter's own ZooKeeper session when it read the registration. While that id stays the same,
-   * ZooKeeper never returns older data.
-   */
-  readonly exporterSession: string
-  /** The exporter's connection on which the registration was last read. */
-  readonly connection: number | undefined
-  readonly announced: AnnouncedExpiry | undefined
-  /** The negotiated timeout, which never changes during a session. */
-  readonly timeoutMs: number | undefined
-  /** The time at which the broker's registration went missing. Cleared once the session has definitely ended. */
-  readonly missingSince: Instant | undefined
-  /** The current leader's first `dump` that lacks this session. Used only while `/brokers/ids` cannot be read. */
-  readonly unlisted: AcceptedDump | undefined
 }

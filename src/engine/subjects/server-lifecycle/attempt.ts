@@ -1,17 +1,6 @@
 /** Decides whether an unresponsive server is starting. lifecycle.ts keeps the result in the server's record. */
 import { wallOf, type Instant } from '../../../model/time/instant.ts'
-import type { ServerOutage, UnresponsiveServer } from './lifecycle.ts'
-
-/** A start that was not seen to end. */
-export interface StartAttempt {
-  /** `mono` ms. */
-  readonly since: number
-  /**
-   * The evidence that the start is still in progress. `nothing`: the log's lines are too old to show that the process
-   * still runs, or the log cannot be read.
-   */
-  readonly shownBy: 'process' | 'log' | 'nothing'
-}
+import type { StartAttempt, ServerOutage, UnresponsiveServer } from './server-outage.ts'
 
 /**
  * How long the last logged line of a start counts as evidence that the start is in progress. The time is limited

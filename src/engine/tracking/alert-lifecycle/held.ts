@@ -4,8 +4,8 @@
  */
 import type { AlertSubject } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'
+import type { Decisions } from './alert-decision.ts'
 import { alertKeyOf } from './alerts.ts'
-import type { Decisions } from './decisions.ts'
 import type { Firing } from './recovery.ts'
 
 export interface HeldAlert extends AlertSubject {

@@ -5,8 +5,8 @@
  */
 import { alertRules, isAboutGroup } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'
+import type { AlertDecision, Decisions } from './alert-decision.ts'
 import { alertKeyOf, isFiring, type Alert } from './alerts.ts'
-import type { AlertDecision, Decisions } from './decisions.ts'
 
 interface Page extends Alert {
   readonly key: string

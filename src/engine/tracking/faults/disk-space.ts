@@ -1,5 +1,6 @@
 /** The faults of volumes that are filling up, and which volumes their forecasts cover. */
-import { isAboutToFail, type DiskProblem } from '../../subjects/brokers/disks.ts'
+import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
+import { isAboutToFail } from '../../subjects/brokers/disks.ts'
 import type { Situation } from '../../situation.ts'
 import { isDayCovered, watchedFor } from '../../questions/brokers/free-space.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'

@@ -1,6 +1,7 @@
 /** The faults that cost replicas without an outage: broken replication, throttles, catch-up and log directories. */
 import { rolesOf } from '../../questions/brokers/degraded-roles.ts'
-import { hasCurrentReport, type DiskProblem } from '../../subjects/brokers/disks.ts'
+import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
+import { hasCurrentReport } from '../../subjects/brokers/disks.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { unnamedOfflineDirs } from '../../questions/brokers/log-dirs.ts'
 import { health as states } from '../../subjects/partitions/health.ts'

@@ -6,7 +6,6 @@ import { basename } from 'node:path'
 import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
 import { diskExitCause, exhaustionCauses, loggedExit } from '../../subjects/brokers/exit-causes.ts'
-import type { ServerOutage, OwnCause } from '../../subjects/server-lifecycle/lifecycle.ts'
 import {
   evidenceSince,
   withoutNewLaunchErrors,
@@ -14,6 +13,7 @@ import {
   type ServerLog,
 } from '../../subjects/server-lifecycle/server-logs.ts'
 import { repeatedErrorOf } from '../../questions/servers/repeated-errors.ts'
+import type { ServerOutage, OwnCause } from '../../subjects/server-lifecycle/server-outage.ts'
 
 export interface Followed extends Process {
   /** Set while the server is down. */

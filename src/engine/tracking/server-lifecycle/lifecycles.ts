@@ -16,8 +16,6 @@ import {
   type ServerLifecycle,
   type LifecycleEvidence,
   type ServerLifecycles,
-  type ServerOutage,
-  type UnresponsiveServer,
 } from '../../subjects/server-lifecycle/lifecycle.ts'
 import {
   dirErrorsSince,
@@ -25,6 +23,7 @@ import {
   withoutNewLaunchErrors,
   type ServerLog,
 } from '../../subjects/server-lifecycle/server-logs.ts'
+import type { ServerOutage, UnresponsiveServer } from '../../subjects/server-lifecycle/server-outage.ts'
 import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
 import { brokerEvidence, lacksQuorum } from './evidence.ts'
 import { brokerStop, isStopSettled, voterStop } from './stop.ts'

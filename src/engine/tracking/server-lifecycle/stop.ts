@@ -19,8 +19,9 @@ import {
   shortestZookeeperTimeoutMs,
   minSessionShare,
 } from '../../subjects/brokers/session-timeout.ts'
-import { minDowntimeMs, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
+import { minDowntimeMs } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
+import type { ServerOutage } from '../../subjects/server-lifecycle/server-outage.ts'
 import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeregistration } from '../failovers/departure.ts'
 import { unresponsiveSinceOf } from '../failovers/servers.ts'
 import { sessionTimeoutMs } from './evidence.ts'

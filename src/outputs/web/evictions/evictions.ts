@@ -10,29 +10,16 @@ import express, {
   type Response,
 } from 'express'
 import * as z from 'zod'
-import { parseDuration, systemClock, type Clock } from '../../../model/time/instant.ts'
-import { podText, type Pod, type PodReader } from '../../../model/facts/pods.ts'
+import { parseDuration, systemClock } from '../../../model/time/instant.ts'
+import { podText, type Pod } from '../../../model/facts/pods.ts'
 import { list } from '../../../model/text/text.ts'
 import type { StopAnswer } from '../../../answers/may-stop/answers.ts'
-import type { TurnStatus } from '../../../answers/status/turns.ts'
-import type { WebDeps } from '../contract.ts'
+import type { WebhookDeps, EvictionDeps } from './contract.ts'
 import { DrainOrder, evictionReason, isEvictedServerRunning, isPodOf } from './drain-order.ts'
 import type { FleetDeps } from '../fleet-contract.ts'
 import { disconnection } from '../api/may-stop.ts'
-import { clusterJudges, failureMessage, fleetJudges, guarded, type JudgeOf, type PodCluster } from './pod-judges.ts'
-import { readyPath, type WebhookService } from './webhook-service.ts'
-
-/** What the webhook needs of the process, whichever clusters it watches. */
-export interface WebhookDeps extends Pick<WebDeps, 'onError'> {
-  readonly podReader?: PodReader | undefined
-  readonly service?: Pick<WebhookService, 'noteOwnEviction'> | undefined
-  readonly clock?: Clock
-  readonly logger?: { info(fields: object, message: string): void }
-}
-
-export interface EvictionDeps extends PodCluster, WebhookDeps {
-  turns(): readonly TurnStatus[]
-}
+import { clusterJudges, failureMessage, fleetJudges, guarded, type JudgeOf } from './pod-judges.ts'
+import { readyPath } from './webhook-service.ts'
 
 /**
  * The optional last path segment lists the may-stop reasons to accept, separated by dots. They are in the path because

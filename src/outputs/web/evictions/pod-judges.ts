@@ -5,20 +5,11 @@
  */
 import type { Pod, PodName, PodReader } from '../../../model/facts/pods.ts'
 import { list } from '../../../model/text/text.ts'
-import type { PodQuestions } from '../../../answers/may-stop/cluster-pods.ts'
 import { mayRunIn, namesNamespace } from '../../../answers/may-stop/server-names.ts'
 import type { StopAnswer } from '../../../answers/may-stop/answers.ts'
-import type { Caller, EvictionTurns, TurnAnswer, TurnRequests } from '../../../answers/may-stop/turn-requests.ts'
+import type { Caller, TurnAnswer, TurnRequests } from '../../../answers/may-stop/turn-requests.ts'
 import type { FleetCluster } from '../fleet-contract.ts'
-
-export interface PodCluster extends Pick<TurnRequests, 'mayStop' | 'takeTurn'>, EvictionTurns {
-  /** Whether a Kafka or ZooKeeper server runs in a pod of this name; undefined if that is unknown. */
-  runsServer(pod: string): boolean | undefined
-  /** The host names of the servers in this pod. Servers in a pod of the same name in another namespace are excluded. */
-  hostsOfPod(pod: string, namespace: string): readonly string[]
-  /** Undefined unless pods are watched. */
-  pods(): PodQuestions | undefined
-}
+import type { PodCluster } from './contract.ts'
 
 /** may-stop for the servers of one pod. `options` are those of may-stop's query, such as `accept`. */
 export type PodJudge = Pick<TurnRequests, 'mayStop' | 'takeTurn'>

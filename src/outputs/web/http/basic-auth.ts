@@ -1,7 +1,6 @@
 /** HTTP basic authentication against bcrypt hashes, with a cache because bcrypt is deliberately slow. */
 import { createHmac, randomBytes } from 'node:crypto'
 import { type Comparer } from './bcrypt.ts'
-import type { Authenticate } from '../contract.ts'
 
 /**
  * The most entries in the cache of password checks. The cache also holds failures, because a misconfigured scraper
@@ -74,3 +73,6 @@ function parseBasic(authorization: string | undefined): readonly [string, string
   const colon = text.indexOf(':')
   return colon < 0 ? undefined : [text.slice(0, colon), text.slice(colon + 1)]
 }
+
+/** Checks an Authorization header. `busy` means that too many password checks are queued. */
+export type Authenticate = (authorization: string | undefined) => Promise<'ok' | 'denied' | 'busy'>

@@ -8,8 +8,9 @@ import express, {
   type Response,
 } from 'express'
 import { hasToken, whyForbidden } from './access.ts'
-import type { Authenticate, WebDeps } from '../contract.ts'
+import type { WebDeps } from '../contract.ts'
 import { refusal } from '../api/may-stop.ts'
+import type { Authenticate } from './basic-auth.ts'
 import { sendBody } from './send-body.ts'
 
 /** A route. Express patterns are avoided because the telemetry path is user input. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import type { DiskProblem } from '../../../../src/engine/subjects/brokers/disk-problem.ts'
 import type { LogEvent } from '../../../../src/model/facts/log-event.ts'
-import type { DiskProblem } from '../../../../src/engine/subjects/brokers/disks.ts'
 import { parseText } from '../../../collect/logs/lines.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { running } from '../../../support/restarts.ts'

@@ -1,6 +1,7 @@
 /** When each page of an outage ends in Prometheus, given what is known about its fault. */
 import { expect, it } from 'vitest'
-import { noDecisions, type AlertDecision } from '../../../../src/engine/tracking/alert-lifecycle/decisions.ts'
+import type { AlertDecision } from '../../../../src/engine/tracking/alert-lifecycle/alert-decision.ts'
+import { noDecisions } from '../../../../src/engine/tracking/alert-lifecycle/decisions.ts'
 import { withPagesEndingTogether } from '../../../../src/engine/tracking/alert-lifecycle/outage-pages.ts'
 import type { AlertName } from '../../../../src/engine/tracking/faults/alerts.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { labelText } from '../../../../src/outputs/metrics/family.ts'
 import { withCauseOfProcess } from '../../../../src/engine/tracking/failovers/server-loss.ts'
 import type { ServerFailureCause, FailedServer, Failover } from '../../../../src/engine/records/failovers.ts'
+import { labelText } from '../../../../src/outputs/metrics/label-text.ts'
 import { dead, ensemble, follows, leads, znodes } from '../../../../testbed/scenes/coordinators.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { scenes } from '../../../../testbed/scenes/scenes.ts'
