@@ -93,10 +93,9 @@ export function parseOffset(text: string): number | undefined {
 
 function ianaZone(timeZone: string): TimeZone | undefined {
   const offsetIn = (quarter: number): number =>
-    Temporal.Instant.fromEpochMilliseconds(quarter * quarterMs).toZonedDateTimeISO(timeZone).offsetNanoseconds / 60e9
+    new Temporal.ZonedDateTime(BigInt(quarter * quarterMs) * 1_000_000n, timeZone).offsetNanoseconds / 60e9
   try {
-    // The constructor accepts only a zone's name, whereas `toZonedDateTimeISO` also takes it from a timestamp.
-    void new Temporal.ZonedDateTime(0n, timeZone)
+    offsetIn(0)
   } catch {
     return undefined
   }
