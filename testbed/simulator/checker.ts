@@ -73,7 +73,7 @@ export class Checker {
       cluster: { now },
       sight,
     } = this.#truth
-    if (invariant.sight === 'needs' && sight.isImpaired) return
+    if (invariant.sight === 'needs' ? sight.isImpaired : invariant.sight === 'dates' && sight.hasClockStepped) return
     const graceMs = (invariant.graceMs ?? 0) + (invariant.sight === 'allows' ? 0 : sight.graceMs)
     const suspected = new Map<string, number>()
     for (const objection of check(moment)) {

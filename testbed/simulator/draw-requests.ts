@@ -12,7 +12,9 @@ import { withRestart } from './variations.ts'
 
 type Draw = (random: Prng, brokers: readonly number[], setup: Setup) => readonly Act[]
 
-const groupsOfRequests: readonly Requests[] = ['all-but-probes', 'all-topics', 'Metadata']
+/** The requests that wait for an authorizer. It may have cached its answers for all but Metadata. */
+const authorized: readonly Requests[] = ['all-but-probes', 'Metadata']
+const groupsOfRequests: readonly Requests[] = [...authorized, 'all-topics']
 const apis: readonly Requests[] = [
   ...(['ListOffsets', 'ListOffsets', 'DescribeConfigs', 'DescribeLogDirs', 'Produce', 'Fetch'] as const),
   ...(['ListGroups', 'OffsetFetch', 'DescribeQuorum', 'DescribeCluster', 'ListPartitionReassignments'] as const),
@@ -42,8 +44,8 @@ const blockage: Draw = (random, brokers) => {
     [5_000, 1_000],
   ] as const)
   const fault: Act = random.chance(0.75)
-    ? { do: 'block-requests', brokers, requests: drawRequests(random) }
-    : { do: 'slow-authorizer', brokers, requests: random.pick(groupsOfRequests), ms, topics }
+    ? { do: 'block-requests', brokers, requests: random.pick(random.chance(0.6) ? authorized : apis) }
+    : { do: 'slow-authorizer', brokers, requests: random.pick(authorized), ms, topics }
   const proxy: Act = { do: 'time-out-requests', brokers, requests: 'all', ms: random.pick([5_000, 30_000, 60_000]) }
   return random.chance(0.3) ? [proxy, fault] : [fault]
 }
@@ -67,26 +69,37 @@ const serverFailure: Draw = (random, brokers) => {
 const anyAct: Draw = (random, _, setup) =>
   [drawAct(random, setup, [])].filter((act) => act.do !== 'fail-disk' && act.do !== 'set-min-isr')
 
-const onWire = [loss, loss, loss, slowness, slowness, slowness, blockage, blockage, fewHandlers, ownFault]
-const inCluster = [serverFailure, serverFailure, anyAct]
+const inCluster = [serverFailure, serverFailure, serverFailure, anyAct]
 
-export function drawRequestFaults(seed: number): Story {
-  const random = new Prng(seed)
-  const setup = drawSetup(random)
-  const ids = Array.from({ length: setup.brokers }, (_, i) => i + 1)
-  const others = Array.from({ length: random.pick([0, 1, 1, 2]) }, () => random.pick([onWire, inCluster, inCluster]))
-  const draws = [onWire, ...others].map((kind) => random.pick(kind))
-  const faults = (random.chance(0.7) ? draws : random.shuffled(draws)).flatMap((draw, i) => {
-    const after = i === 0 ? random.integer(5, 12) : random.pick([3, 20, 45, 70]) + random.below(10)
-    const acts = draw(random, random.chance(0.35) ? ids : [random.pick(ids)], setup)
-    return acts.map((act, j): TimedAct => ({ after: j === 0 ? after : 0, ...act }))
-  })
-  const recurring = random.chance(0.1) ? pauses(3, 5)(random, random.pick(ids), setup) : []
-  // The long faults outlast the second repeat, and several renewals of metadata.
-  const seconds = random.chance(0.12) ? random.pick([330, 700, 1_000]) : random.pick([15, 40, 40, 90])
-  const story = { setup, acts: [...faults, ...recurring, { after: seconds, do: 'heal' } as const] }
-  const { acts } = random.chance(0.15)
-    ? withRestart(story, random, random.pick([1, 10, 45]), random.chance(0.6))
-    : story
-  return { setup, acts: [...acts, { after: bounds.freshAfterLossMs / 1_000 + 90, do: 'wait-until-fresh' }] }
+/** Brokers are slow, and then something else fails. */
+export const drawSlowBrokers = drawing([slowness], [...inCluster, fewHandlers, slowness, ownFault], 0)
+
+export const drawRequestFaults = drawing(
+  [loss, loss, loss, blockage, blockage, ownFault],
+  [...inCluster, loss, loss, blockage, slowness, fewHandlers, ownFault],
+  0.2,
+)
+
+/** `longShare` is the share of stories whose faults outlast the second repeat, and several renewals of metadata. */
+function drawing(first: readonly Draw[], later: readonly Draw[], longShare: number): (seed: number) => Story {
+  return (seed) => {
+    const random = new Prng(seed)
+    const setup = drawSetup(random)
+    const ids = Array.from({ length: setup.brokers }, (_, i) => i + 1)
+    const isLong = random.chance(longShare)
+    const draws = [first, ...Array.from({ length: random.pick(isLong ? [0, 0, 1] : [0, 1, 1, 1, 2]) }, () => later)]
+    const firstTarget = random.chance(0.4) ? ids : [random.pick(ids)]
+    const faults = (random.chance(0.85) ? draws : draws.toReversed()).flatMap((kinds, i) => {
+      const after = i === 0 ? random.integer(5, 12) : random.pick([3, 20, 45, 45]) + random.below(10)
+      const acts = random.pick(kinds)(random, i === 0 || random.chance(0.4) ? firstTarget : [random.pick(ids)], setup)
+      return acts.map((act, j): TimedAct => ({ after: j === 0 ? after : 0, ...act }))
+    })
+    const recurring = random.chance(0.08) ? pauses(3, 5)(random, random.pick(ids), setup) : []
+    const seconds = random.pick(isLong ? [330, 330, 700] : [15, 40, 40, 90])
+    const story = { setup, acts: [...faults, ...recurring, { after: seconds, do: 'heal' } as const] }
+    const { acts } = random.chance(0.15)
+      ? withRestart(story, random, random.pick([1, 10, 45]), random.chance(0.6))
+      : story
+    return { setup, acts: [...acts, { after: bounds.freshAfterLossMs / 1_000 + 90, do: 'wait-until-fresh' }] }
+  }
 }

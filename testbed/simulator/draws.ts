@@ -1,7 +1,7 @@
 /** The kinds of random story. */
 import { Prng } from '../helpers/prng.ts'
 import { drawRecurring } from './draw-recurring.ts'
-import { drawRequestFaults } from './draw-requests.ts'
+import { drawRequestFaults, drawSlowBrokers } from './draw-requests.ts'
 import { drawRestart } from './draw-restarts.ts'
 import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
@@ -32,6 +32,7 @@ export const kinds = {
     weight: 1,
   },
   recurring: { about: 'a fault that comes and goes, or work that resembles one', draw: drawRecurring, weight: 1 },
+  slow: { about: 'slow brokers, and then another fault', draw: drawSlowBrokers, weight: 0 },
   requests: {
     about: "lost, slow and blocked requests, and faults of the exporter's own host",
     draw: drawRequestFaults,

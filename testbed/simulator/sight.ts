@@ -10,9 +10,15 @@ export class Sight {
   repairedAt = 0
   /** When the exporter's latest stall ends. */
   stalledUntil = 0
+  /** Since when requests may have gone without a response. The values that they bring can then be missing for long. */
+  blindSince = Infinity
 
   get isImpaired(): boolean {
     return this.faults.length > 0
+  }
+
+  get hasClockStepped(): boolean {
+    return this.faults.some((fault) => fault.do === 'step-clock')
   }
 
   /** How much longer than usual the outputs may lag behind the truth: for as long as a reading may be old. */
@@ -35,10 +41,13 @@ export class Sight {
   observe(cluster: Cluster): void {
     const isWell = (broker: Broker): boolean =>
       isServing(cluster, broker) &&
+      broker.hasFreeHandler &&
       broker.hiddenSince === undefined &&
       broker.disk === 'ok' &&
       broker.faults.length === 0
     const { now, brokers, quorumLeader, partitions, watchedSince } = cluster
+    if (brokers.some(({ faults }) => faults.some((fault) => fault.do !== 'slow-requests')))
+      this.blindSince = Math.min(this.blindSince, now)
     const isInSync = partitions.every(({ isr, replicas }) => isr.length === replicas.length)
     const isRepaired = brokers.every(isWell) && isInSync && quorumLeader !== undefined
     this.repairedAt = Math.max(isRepaired ? this.repairedAt : now + stepMs, this.stalledUntil, watchedSince)

@@ -7,9 +7,12 @@ import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
 
 /** Since when nothing justifies bad news. */
-function healthySince({ failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil, exitedAt }: Truth): number {
+function healthySince(truth: Truth): number {
+  const { failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil, exitedAt, sight, cluster } = truth
   const recoveredAt = Math.max(failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil)
-  return Math.max(recoveredAt + bounds.recoveryMs, exitedAt + bounds.stopMs)
+  const since = Math.max(recoveredAt + bounds.recoveryMs, exitedAt + bounds.stopMs)
+  // Only a fact ends bad news, and that fact may be missing. The canary is a client whose own requests have failed.
+  return since > sight.blindSince || (cluster.isCanaryWriting && cluster.now >= sight.blindSince) ? Infinity : since
 }
 
 export function* noCriticalWhileServed({ truth, outputs }: Moment): Iterable<Objection> {

@@ -18,7 +18,9 @@ const isTest = ({ request }: Sent): boolean => request.api === 'Metadata' && req
 const apisOf = (sent: readonly Sent[]): string => sent.map(({ request }) => request.api).join(', ')
 
 export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Objection> {
-  const faults = truth.sight.faults.length + truth.chronicle.injections.length
+  // A proxy's timeout only closes the connections of the requests that another fault has blocked.
+  const faults =
+    truth.sight.faults.filter((fault) => fault.do !== 'time-out-requests').length + truth.chronicle.injections.length
   for (const { broker, holding } of brokers) {
     const held = ofThisProcess(truth, holding).filter(({ request }) => isAmong('all-but-probes', request))
     const limit = bounds.handlers + (faults > 1 ? 1 : 0) + (held.some(isTest) ? 1 : 0)

@@ -24,7 +24,8 @@ export interface Invariant {
   readonly graceMs?: number
   /**
    * After a fault of the wire, an objection must last as much longer as a reading may be old (`Sight.graceMs`). An
-   * invariant that `allows` for such faults itself gets no more time. One that `needs` full sight is skipped.
+   * invariant that `allows` for such faults itself gets no more time. One that `needs` full sight is skipped, and so is one
+   * that compares `dates` after a step of the system clock.
    */
-  readonly sight?: 'allows' | 'needs'
+  readonly sight?: 'allows' | 'needs' | 'dates'
 }

@@ -67,7 +67,9 @@ const evidence: Readonly<Record<string, Evidence>> = {
   KafkaPartitionLeadersUnreachable: ({ status }) => status.partitions.unreachableLeader !== 0,
   KafkaPartitionsUnderMinIsr: ({ status }) => status.partitions.underMinIsr !== 0,
   KafkaBrokerDown: (outputs, broker) => brokerIn(outputs, broker)?.state === 'down',
-  KafkaBrokerDegraded: (outputs, broker) => brokerIn(outputs, broker)?.degraded !== undefined,
+  KafkaBrokerDegraded: (outputs, broker) =>
+    brokerIn(outputs, broker)?.degraded !== undefined ||
+    outputs.status.findings.some(({ runbook }) => runbook === 'KafkaBrokerDegraded'),
 }
 
 /** The critical alerts of docs/alerts.md that mean "clients are affected, or failover no longer works". */

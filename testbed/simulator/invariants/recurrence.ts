@@ -3,9 +3,14 @@ import { alertRules } from '../../../src/engine/tracking/faults/alerts.ts'
 import type { Injection } from '../../story/truth.ts'
 import { bounds } from '../bounds.ts'
 import { storyTimeOf } from '../wire/addresses.ts'
+import { canaryTopic } from '../story.ts'
 import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
 
+/** The quiet minute, less the uncertainty of when an interruption ended. */
+const quietMs = 60_000 - bounds.calmPollMs
+/** A pause that outlasts the session counts as a failure, and three of those as a crash loop. */
+const unstableAlerts: readonly string[] = ['KafkaBrokerUnstable', 'KafkaBrokerCrashLooping']
 const windowMs = 300_000
 /** The warning holds for 2 minutes after the last episode, and must end within 3. */
 const [holdsMs, endsWithinMs] = [110_000, 180_000]
@@ -39,7 +44,7 @@ export function* recurringFaultIsReported({ truth, outputs }: Moment): Iterable<
     if (since === undefined) continue
     const { level, summary } = outputs.status
     if (level === 'ok') yield ['OK between the pauses of an unstable broker', summary]
-    if (!outputs.exporter.firingAlerts().some(({ name }) => name === 'KafkaBrokerUnstable'))
+    if (!outputs.exporter.firingAlerts().some(({ name }) => unstableAlerts.includes(name)))
       yield ['no alert for an unstable broker', summary]
     for (const other of brokers.filter((each) => each.id !== id && each.process === 'running'))
       if (outputs.mayStop(`broker=${other.id}`).answer === 'yes')
@@ -49,6 +54,22 @@ export function* recurringFaultIsReported({ truth, outputs }: Moment): Iterable<
       .filter(({ until }) => until === undefined || storyTimeOf(until) > since)
     if (incidents.length !== 1)
       yield ['a recurring fault is not one incident', incidents.map(({ title }) => title).join(' | ')]
+  }
+}
+
+/** docs/reference/verdicts.md: after a crash or a pause has interrupted writes, only the broker at fault may stop for a minute. */
+export function* yesNeedsQuietMinute({ truth, outputs }: Moment): Iterable<Objection> {
+  const { cluster, chronicle, hiddenUntil } = truth
+  for (const { partition, from, until } of chronicle.failures) {
+    const isSeen =
+      from > Math.max(cluster.watchedSince + bounds.silenceMs, hiddenUntil) && until - from > bounds.silenceMs
+    if (!isSeen || partition.topic === canaryTopic || cluster.now - until > quietMs) continue
+    const faults = chronicle.injections.filter((fault) => fault.from <= until && fault.until >= from)
+    if (!faults.some((fault) => fault.from === from) || faults.some(({ type }) => type !== 'pause' && type !== 'kill'))
+      continue
+    for (const { id, process } of cluster.brokers)
+      if (process === 'running' && faultsOf(truth, id).length === 0 && outputs.mayStop(`broker=${id}`).answer === 'yes')
+        yield ['yes just after an interruption', `broker ${id}, ${(cluster.now - until) / 1_000} s after it`]
   }
 }
 

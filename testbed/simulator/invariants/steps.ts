@@ -86,7 +86,7 @@ export function* stepsBlameOnlyWhatFailed({ truth, outputs }: Moment): Iterable<
   const { cluster, hiddenUntil } = truth
   // An exporter that cannot see the quorum names it as the other possible cause.
   if (cluster.setup.withoutQuorumAddresses === true || cluster.now < hiddenUntil + bounds.recoveryMs) return
-  if (cluster.brokers.some(({ disk }) => disk === 'hung')) return
+  if (cluster.brokers.some(({ disk, hasFreeHandler }) => disk === 'hung' || !hasFreeHandler)) return
   for (const { reason, text } of outputs.status.nextSteps)
     if (['overdue', 'lives', 'not_electing', 'cut_off'].includes(reason)) yield [`${reason} without its cause`, text]
 }
