@@ -1,8 +1,8 @@
 /** The trial `mutations` takes long and is run by hand, so this test notices when a change of src/ outdates a plant. */
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import * as plants from './plants.ts'
+import { kinds } from './kinds.ts'
+import { plantedTexts } from './planting.ts'
 
-it.each(Object.values(plants).flat())('the text of the plant $name occurs once in its file', ({ file, find }) => {
-  expect(readFileSync(file, 'utf8').split(find).length - 1, `${file}: ${find}`).toBe(1)
+it.each(kinds.flatMap(({ plants }) => plants))('the plant $name applies to its file', (plant) => {
+  expect(plantedTexts(plant).get(plant.file)).toContain(plant.replace)
 })

@@ -1,11 +1,15 @@
 /** Bugs to plant in the exporter. main.ts tries the tests on them. */
 
-export interface Plant {
-  readonly name: string
+interface Edit {
   readonly file: string
   /** Must occur exactly once in the file. */
   readonly find: string
   readonly replace: string
+}
+
+export interface Plant extends Edit {
+  readonly name: string
+  readonly also?: readonly Edit[]
 }
 
 /** In the what-if and in may-stop. Each one allows an unsafe stop. */
@@ -190,7 +194,7 @@ export const reportPlants: readonly Plant[] = [
   },
 ]
 
-/** Each one only delays detection, by a change to the table that the simulator's scheduler reads. */
+/** Each one only delays detection, by a change to the table of the sources. */
 export const pacePlants: readonly Plant[] = [
   {
     name: 'delay: brokers are probed every 2 s at calm pace',
@@ -212,7 +216,7 @@ export const pacePlants: readonly Plant[] = [
   },
 ]
 
-/** Each one only delays detection, on the path from a socket to a poll. The simulator does not run that code. */
+/** Each one only delays detection, on the path from a socket to a poll. */
 export const triggerPlants: readonly Plant[] = [
   {
     name: 'delay: a closed socket triggers no poll',

@@ -1,0 +1,20 @@
+/** Each kind of bug meets only the tests that can catch it, the quickest first. */
+import { fixedStories, randomStories, vitest, type Judge } from './judges.ts'
+import { requestPlants } from './plants-requests.ts'
+import { advicePlants, pacePlants, reportPlants, stopPlants, triggerPlants, type Plant } from './plants.ts'
+
+export const kinds: readonly { readonly plants: readonly Plant[]; readonly judges: readonly Judge[] }[] = [
+  {
+    plants: stopPlants,
+    judges: [vitest('unit', 'test/answers/may-stop', 'test/engine/questions/what-if'), fixedStories, randomStories],
+  },
+  {
+    plants: advicePlants,
+    judges: [
+      vitest('unit', 'test/answers/status/own-trouble', 'test/collect/sources/configs/configs.', 'test/suites/advice'),
+    ],
+  },
+  { plants: [...reportPlants, ...requestPlants], judges: [randomStories] },
+  { plants: pacePlants, judges: [vitest('simulator', 'test/suites/simulator/detection.')] },
+  { plants: triggerPlants, judges: [vitest('unit', 'test/server/triggers.')] },
+]
