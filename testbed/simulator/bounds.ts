@@ -77,6 +77,9 @@ export const bounds = {
   stopMs: 1_000,
   /** A change that closes no socket, such as a preferred election, shows at the next calm poll. */
   calmPollMs: 5_000,
+  /** The calm interval of the source `groups`, and for how long its fact is valid. */
+  groupsPollMs: 15_000,
+  groupsMaxAgeMs: 45_000,
   /** src/engine/pace.ts: the polls are calm again this long after the last change, even in an outage. */
   alertPaceMs: 60_000,
   /**

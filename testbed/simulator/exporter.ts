@@ -150,12 +150,16 @@ export class Exporter {
     return series
   }
 
-  /** The value of one series of any family, by its full name and labels. Undefined while the series is absent. */
+  /** The series of any families, by their full names and labels. */
+  seriesOf(names: readonly string[]): ReadonlyMap<string, number> {
+    const selected = allFamilies.filter(({ name }) => names.includes(name))
+    const text = [...render(selected, this.#store.state)].join('')
+    return new Map(text.matchAll(/^(kafka_\S+) (\S+)$/gm).map(([, series = '', value]) => [series, Number(value)]))
+  }
+
+  /** Undefined while the series is absent. */
   value(series: string): number | undefined {
-    const family = allFamilies.filter(({ name }) => name === series.split('{')[0])
-    const lines = [...render(family, this.#store.state)].join('').split('\n')
-    const line = lines.find((each) => each.startsWith(`${series} `))
-    return line === undefined ? undefined : Number(line.slice(series.length))
+    return this.seriesOf(series.split('{', 1)).get(series)
   }
 
   /** Whether a `check --timeout=1m` that began with this process would end now. Call this once a second. */

@@ -51,6 +51,10 @@ export class Operator {
     this.#truth.noteAct(act.do)
     if (isOperation(act)) operate(cluster, act)
     else if (isWireFault(act)) this.#world.inject(act)
+    else if ('application' in act)
+      this.#truth.applications
+        .find(({ application }) => application.setup.name === act.application)
+        ?.application.perform(act.do)
     else if (act.do === 'take-turn' || act.do === 'try-turns') this.#requests.push(act)
     else if (act.do === 'use-turns')
       for (const id of this.#truth.turns.held.brokers) this.#restart(id, act.downSeconds * 1_000)

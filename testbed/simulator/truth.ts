@@ -1,4 +1,6 @@
 /** What a producer with acks=all has seen on every partition, and which faults an outside observer can know of by now. */
+import { applicationsOf } from './applications/application.ts'
+import { ApplicationTruth } from './applications/truth.ts'
 import { bounds } from './bounds.ts'
 import { Chronicle } from './chronicle.ts'
 import { GoodTimes } from './good-times.ts'
@@ -13,6 +15,7 @@ import {
   type Cluster,
   type Partition,
 } from './kafka/cluster.ts'
+import { isAnyLoading } from './kafka/groups.ts'
 import type { Write } from './kafka/partition.ts'
 import { startMs } from './kafka/step.ts'
 import { answersExporter } from './wire/addresses.ts'
@@ -73,6 +76,7 @@ function isSignalRead({ lifeEvents, watchedSince }: Cluster, id: number): boolea
 
 export class Truth {
   readonly cluster: Cluster
+  readonly applications: readonly ApplicationTruth[]
   readonly chronicle = new Chronicle()
   readonly goodTimes = new GoodTimes()
   readonly sight = new Sight()
@@ -83,11 +87,15 @@ export class Truth {
   readonly neverListed = new Set<number>()
   /** By row: the outcome of the writes, and since when it has been the same. */
   writes: readonly { readonly partition: Partition; outcome: Write; since: number; highWatermark: number }[] = []
+  /** The exporter's process runs. */
+  isWatched = true
   /** Every act so far was planned work. */
   isAllPlanned = true
   /** Topic -> the periods in which a write to one of its partitions failed. */
   readonly outages = new Map<string, Outage[]>()
-  /** The end of the last second in which a write to any partition failed, the canary's included. */
+  /** The periods in which commits failed, because a coordinator was loading its groups. */
+  readonly groupLoads: Outage[] = []
+  /** The end of the last second in which a commit or a write to any partition failed, the canary's included. */
   failedUntil = -Infinity
   /** The end of the last second in which nothing could fail over. */
   noFailoverUntil = -Infinity
@@ -122,6 +130,7 @@ export class Truth {
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
+    this.applications = applicationsOf(cluster).map((application) => new ApplicationTruth(application))
   }
 
   /** Records for how long the exporter may miss this act. Call this before the act changes the cluster. */
@@ -145,6 +154,7 @@ export class Truth {
   noteRestart(stoppedAt: number, keepsState: boolean): void {
     const { now } = this.cluster
     const from = keepsState ? stoppedAt : -Infinity
+    this.isWatched = true
     this.unwatched.push({ from, until: now })
     this.chronicle.noteRestart(from)
     this.unnoticedUntil = Math.max(this.unnoticedUntil, now + bounds.silenceMs)
@@ -244,6 +254,13 @@ export class Truth {
       seen.highWatermark = partition.highWatermark
       if (partition.write !== 'ok') this.#noteFailure(partition, now - seen.since)
     })
+    for (const known of this.applications) known.observe(this)
+    if (this.applications.some(({ application }) => isAnyLoading(cluster, application.groups))) {
+      this.failedUntil = until
+      const last = this.groupLoads.at(-1)
+      if (last?.until === now) last.until = until
+      else this.groupLoads.push({ from: now, until })
+    }
     this.goodTimes.observe(
       cluster,
       this.writes.some((write) => this.#failsVisibly(write)),

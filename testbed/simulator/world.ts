@@ -1,5 +1,6 @@
 /** A simulated cluster, its servers on the wire, and the exporter's process with its reloads and restarts. */
 import { Prng } from '../helpers/prng.ts'
+import { limitFlags } from './applications/answers.ts'
 import { Exporter } from './exporter.ts'
 import type { Restart } from './invariants/restart.ts'
 import { createCluster, stepMs, type Cluster } from './kafka/cluster.ts'
@@ -72,6 +73,7 @@ export class World {
     const { cluster, truth } = this
     await this.endSecond()
     step(cluster)
+    for (const { application } of truth.applications) application.step()
     this.servers.update()
     await passUntil(cluster.now)
     const stopped = this.#stopped
@@ -109,7 +111,7 @@ export class World {
     const startsAt = cluster.now + (downSeconds + 1) * stepMs
     this.#stopped = { at: now(), startsAt, keepsState, reports: exporter.incidents(), messages: exporter.messages }
     this.exporter = undefined
-    cluster.isCanaryWriting = false
+    cluster.isCanaryWriting = this.truth.isWatched = false
     void exporter.stop()
   }
 
@@ -157,6 +159,7 @@ export class World {
       ...(hasLogin ? ['--sasl.enabled', '--sasl.mechanism=plain', '--sasl.username=a', '--sasl.password=b'] : []),
       ...(this.#hasCanary ? [`--canary.topic=${canaryTopic}`] : []),
       ...(setup.followsLogs === true ? [`--logs.kafka=${LogFiles.pattern}`, '--logs.time-zone=UTC'] : []),
+      ...limitFlags(setup),
       `--state.file=${stateFile}`,
     ]
   }

@@ -44,7 +44,9 @@ export function checkLink(
   if (id !== undefined)
     return verdictOf(ids.length === 1 && own.some((each) => each === incidentOf(id, incidents)), text)
   // The exporter's own access opens no incident, so this alert may begin between two steps of a rolling restart.
-  const isAboutKafka = fired.some(({ name }) => name !== 'KafkaHaCannotConnect')
+  // A group's alert links to the group's page.
+  const unlinked = ['KafkaHaCannotConnect', 'KafkaConsumerGroupBehind', 'KafkaRecordsLost']
+  const isAboutKafka = fired.some(({ name }) => !unlinked.includes(name))
   const isDue = isAboutKafka && own.some(({ from, until }) => from + BACKDATED_MS <= since && message.at < until)
   return isDue ? { outcome: 'violated', text } : undefined
 }

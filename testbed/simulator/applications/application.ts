@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { addPartition, leaderState, stepMs, type Cluster, type Partition } from '../kafka/cluster.ts'
 import { commit, exists, groupOf, isCoordinated, type Group } from '../kafka/groups.ts'
-import { offsetAt, writtenAt } from '../kafka/records.ts'
+import { offsetAt } from '../kafka/records.ts'
 import type { ApplicationSetup, ConsumerAction, ConsumerFault } from './story.ts'
 
 export type Condition = ConsumerFault | 'working' | 'stopped' | 'crashed' | 'retired'
@@ -69,11 +69,6 @@ export class Application {
 
   positionIn(partition: Partition): number {
     return Math.floor(this.#positions.get(partition) ?? 0)
-  }
-
-  /** The age in seconds of the record at this offset. 0 if no consumer can read such a record yet. */
-  ageAt({ log, highWatermark }: Partition, offset: number): number {
-    return offset >= highWatermark ? 0 : Math.max(0, this.#cluster.now - writtenAt(log, offset)) / 1_000
   }
 
   /** Call after the cluster has passed `ms`. */

@@ -8,10 +8,14 @@ import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
 import { periodOf } from './report.ts'
 
-function storyTruthOf({ chronicle: { injections, failures }, certainFailures: certain }: Truth): StoryTruth {
+function storyTruthOf({
+  chronicle: { injections, failures },
+  certainFailures: certain,
+  groupLoads,
+}: Truth): StoryTruth {
   // The end of a long failure may show only at a calm poll, which is later than the checks' own tolerance.
   const lateMs = bounds.calmPollMs - bounds.durationMs
-  const possible = failures.map(({ from, until }) => ({
+  const possible = [...failures, ...groupLoads].map(({ from, until }) => ({
     from,
     until: until - from > bounds.alertPaceMs ? until + lateMs : until,
   }))

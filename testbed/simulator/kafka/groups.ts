@@ -57,6 +57,10 @@ export function isLoading({ groups, now }: Cluster, home: Partition): boolean {
   return now < (groups.loads.get(home)?.until ?? -Infinity)
 }
 
+export function isAnyLoading(cluster: Cluster, groups: readonly Group[]): boolean {
+  return groups.flatMap(({ id }) => homeOf(cluster, id) ?? []).some((home) => isLoading(cluster, home))
+}
+
 /** Whether the group can commit and rebalance. Both are writes with acks=all to its partition of `__consumer_offsets`. */
 export function isCoordinated(cluster: Cluster, id: string): boolean {
   const home = homeOf(cluster, id)

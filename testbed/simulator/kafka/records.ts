@@ -1,5 +1,6 @@
 /** When the records of a partition were written. The times are kept only for the topics that an application reads. */
 import type { Log } from './segments.ts'
+import { hourMs } from './traffic.ts'
 
 /** The records from offset `first` to before `end`. They were written evenly, from the time `from` to the time `to`. */
 export interface Append {
@@ -13,7 +14,8 @@ export function noteWriteTimes({ appends, start }: Log, append: Append): void {
   if (appends === undefined || append.end === append.first) return
   // A new leader overwrites the records that it had not fetched.
   while ((appends.at(-1)?.first ?? -1) >= append.first) appends.pop()
-  while ((appends[0]?.end ?? Infinity) < start) appends.shift()
+  // A judge asks for the age of deleted records too, but no story of consumers lasts an hour.
+  while (appends[0] !== undefined && appends[0].end < start && appends[0].to < append.to - hourMs) appends.shift()
   appends.push(append)
 }
 

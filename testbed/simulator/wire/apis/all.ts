@@ -1,4 +1,4 @@
-/** The APIs of a simulated broker. Its versions are those of Kafka 3.9, and of 4.1 with ELR. */
+/** The APIs of a simulated broker. Its versions are those of Kafka 3.9, and of 4.2 with ELR. */
 import { apiKeys, type ApiName } from '../../../../src/collect/kafka/api.ts'
 import { featuresBody } from '../../../fake-kafka/protocol/kraft-replies.ts'
 import { apiVersionsBody } from '../../../fake-kafka/protocol/replies.ts'
@@ -9,6 +9,7 @@ import { when, type Api } from './api.ts'
 import { describeConfigs } from './describe-configs.ts'
 import { describeLogDirs } from './describe-log-dirs.ts'
 import { fetch } from './fetch.ts'
+import { describeGroups, describeShareGroupOffsets, listGroups, offsetFetch } from './groups.ts'
 import { listOffsets, offsetForLeaderEpoch } from './list-offsets.ts'
 import { describeCluster, describeTopicPartitions, listReassignments, metadata } from './metadata.ts'
 import { produce } from './produce.ts'
@@ -26,12 +27,21 @@ const common: Newest = {
   DescribeConfigs: 4,
   DescribeLogDirs: 4,
   ListPartitionReassignments: 0,
+  ListGroups: 5,
+  OffsetFetch: 9,
+  DescribeGroups: 5,
 }
 const kraft: Newest = { ...common, DescribeQuorum: 2, DescribeCluster: 1, DescribeTopicPartitions: 0 }
+const newGroups: Newest = {
+  ConsumerGroupDescribe: 1,
+  ShareGroupDescribe: 1,
+  DescribeShareGroupOffsets: 1,
+  StreamsGroupDescribe: 0,
+}
 const newest: Readonly<Record<Setup['mode'], Newest>> = {
   zookeeper: common,
   kraft,
-  elr: { ...kraft, DescribeCluster: 2, ListOffsets: 10 },
+  elr: { ...kraft, ...newGroups, DescribeCluster: 2, ListOffsets: 10 },
 }
 
 function versionsOf(mode: Setup['mode']): Versions {
@@ -61,4 +71,11 @@ export const apis: Readonly<Partial<Record<ApiName, Api>>> = {
   OffsetForLeaderEpoch: offsetForLeaderEpoch,
   Produce: produce,
   Fetch: fetch,
+  ListGroups: listGroups,
+  OffsetFetch: offsetFetch,
+  DescribeShareGroupOffsets: describeShareGroupOffsets,
+  DescribeGroups: describeGroups('classic'),
+  ConsumerGroupDescribe: describeGroups('consumer'),
+  ShareGroupDescribe: describeGroups('share'),
+  StreamsGroupDescribe: describeGroups('streams'),
 }

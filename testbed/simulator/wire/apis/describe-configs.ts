@@ -3,6 +3,7 @@ import { errorCodes } from '../../../../src/collect/kafka/api.ts'
 import { describeConfigsBody, type FakeResource } from '../../../fake-kafka/protocol/replies.ts'
 import { requestedConfigs, type RequestedConfigs } from '../../../fake-kafka/protocol/requests.ts'
 import type { Cluster, Partition } from '../../kafka/cluster.ts'
+import { defaultOffsetsRetentionMinutes } from '../../kafka/groups.ts'
 import { voterAddress } from '../addresses.ts'
 import { topicsOf, when, type Api } from './api.ts'
 
@@ -41,8 +42,11 @@ function described(cluster: Cluster, id: number, { type, name, keys }: Requested
   }
 }
 
-function topicSettings({ minIsr, isThrottled }: Partition): Settings {
+function topicSettings({ minIsr, isThrottled, producers: { load } }: Partition): Settings {
   return {
+    'cleanup.policy': load?.keys === undefined ? 'delete' : 'compact',
+    'retention.ms': load?.retentionMs ?? -1,
+    'retention.bytes': -1,
     'min.insync.replicas': minIsr,
     'unclean.leader.election.enable': false,
     'leader.replication.throttled.replicas': isThrottled ? '*' : '',
@@ -78,6 +82,7 @@ function brokerSettings(cluster: Cluster, id: number): Settings {
     'offsets.topic.replication.factor': factor,
     'transaction.state.log.replication.factor': factor,
     'transaction.state.log.min.isr': minIsr,
+    'offsets.retention.minutes': setup.offsetsRetentionMinutes ?? defaultOffsetsRetentionMinutes,
     'controlled.shutdown.enable': true,
     'unclean.leader.election.enable': false,
     'authorizer.class.name': '',

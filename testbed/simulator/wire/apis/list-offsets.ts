@@ -4,6 +4,8 @@ import { epochEndsBody } from '../../../fake-kafka/protocol/exchanges.ts'
 import { listOffsetsBody, type FakeOffset } from '../../../fake-kafka/protocol/replies.ts'
 import { requestedOffsets, type RequestedOffset } from '../../../fake-kafka/protocol/requests.ts'
 import { isOnFailedDisk, type Broker, type Cluster, type Partition } from '../../kafka/cluster.ts'
+import { offsetAt, writtenAt } from '../../kafka/records.ts'
+import { instantAt, storyTimeOf } from '../addresses.ts'
 import { topicsOf, type Api } from './api.ts'
 
 const [latest, earliest] = [-1, -2]
@@ -36,7 +38,11 @@ function offsetOf(cluster: Cluster, broker: Broker, requested: RequestedOffset):
   if (typeof found === 'number') return { partition, offset: -1n, error: found }
   const { highWatermark, epochStart, logEnds, epoch: leaderEpoch, log } = found
   if (timestamp === earliest) return { partition, offset: BigInt(log.start), leaderEpoch }
-  if (timestamp !== latest) return { partition, offset: -1n }
+  if (timestamp !== latest) {
+    const offset = timestamp < 0 ? Infinity : offsetAt(log, storyTimeOf(timestamp))
+    if (offset >= highWatermark) return { partition, offset: -1n }
+    return { partition, offset: BigInt(offset), timestamp: BigInt(instantAt(writtenAt(log, offset)).wall) }
+  }
   if (isReplica) return { partition, offset: BigInt(logEnds[broker.id] ?? 0), leaderEpoch }
   // KIP-207: a new leader withholds its high watermark until that has reached the start of its epoch.
   if (highWatermark < epochStart) return { partition, offset: -1n, error: errorCodes.offsetNotAvailable }

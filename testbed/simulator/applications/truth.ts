@@ -1,0 +1,115 @@
+/** What an application has really read in each second, and since when nothing has stood between it and the exporter. */
+import { bounds } from '../bounds.ts'
+import { brokerOf, type Partition } from '../kafka/cluster.ts'
+import { exists, homeOf, isCoordinated } from '../kafka/groups.ts'
+import { writtenAt } from '../kafka/records.ts'
+import type { WireFault } from '../kafka/request-faults.ts'
+import type { Truth } from '../truth.ts'
+import { answersExporter } from '../wire/addresses.ts'
+import type { Application } from './application.ts'
+
+/** Times are in seconds. An age is that of the oldest record that the application has to read, or 0 if there is none. */
+export type Fact = ReturnType<typeof progressOf> & {
+  readonly second: number
+  /**
+   * The last second in which Kafka held the application up, or the exporter could not read one of its brokers. A
+   * partition under min ISR holds no consumer up.
+   */
+  readonly troubledAt: number
+  /** The same, but only for the coordinator and for the partition on which the application is stuck. */
+  readonly blockedTroubledAt: number
+  /** The last second in which the group could not commit, or got another coordinator. */
+  readonly stalledAt: number
+  /** The number of troubled seconds so far. */
+  readonly troubledSeconds: number
+}
+
+export class ApplicationTruth {
+  readonly application: Application
+  /** One for each second, the newest last. */
+  readonly facts: Fact[] = []
+  #coordinator: number | undefined
+
+  constructor(application: Application) {
+    this.application = application
+  }
+
+  observe(truth: Truth): void {
+    const { cluster } = truth
+    const { application } = this
+    const { group, partitions, blocked } = application
+    const second = cluster.now / 1_000
+    const isTroubled = (partition: Partition | undefined): boolean =>
+      partition !== undefined &&
+      (!['ok', 'rejected'].includes(partition.write) ||
+        !partition.isr.every((id) => answersExporter(cluster, brokerOf(cluster, id))))
+    const home = homeOf(cluster, group.id)
+    const isStalled = !isCoordinated(cluster, group.id) || home?.leader !== (this.#coordinator ?? home?.leader)
+    this.#coordinator = home?.leader
+    const hitsAll = isStalled || isBlurred(truth) || isTroubled(home)
+    const hasTrouble = hitsAll || partitions.some(isTroubled)
+    const {
+      troubledAt = -Infinity,
+      blockedTroubledAt = -Infinity,
+      stalledAt = -Infinity,
+      troubledSeconds = 0,
+    } = this.facts.at(-1) ?? {}
+    this.facts.push({
+      ...progressOf(application, cluster.now),
+      second,
+      troubledAt: hasTrouble ? second : troubledAt,
+      blockedTroubledAt: hitsAll || isTroubled(blocked) ? second : blockedTroubledAt,
+      stalledAt: isStalled ? second : stalledAt,
+      troubledSeconds: troubledSeconds + Number(hasTrouble),
+    })
+  }
+}
+
+/** Whether the exporter is down, or may lack current facts about any broker. */
+function isBlurred({ cluster: { now }, sight, isWatched, staleConfigsUntil }: Truth): boolean {
+  const passesAtOnce = (fault: WireFault): boolean =>
+    fault.do === 'slow-requests' || (fault.do === 'lose-requests' && fault.times === 1)
+  const recoveryMs = sight.faults.every(passesAtOnce) ? sight.maxAgeMs() : bounds.freshAfterLossMs
+  return !isWatched || now < staleConfigsUntil || (sight.isImpaired && now < sight.repairedAt + recoveryMs)
+}
+
+function progressOf(application: Application, now: number) {
+  const { group, condition, unassignedTopic, setup, partitions } = application
+  const isDropped = ({ topic }: Partition): boolean => topic === setup.topics[1] && topic === unassignedTopic
+  const owed = condition === 'retired' ? [] : partitions.filter((partition) => !isDropped(partition))
+  type Offset = (partition: Partition) => number
+  const committed: Offset = (partition) => group.commits.get(partition)?.offset ?? 0
+  const read: Offset = (partition) => application.positionIn(partition)
+  const ageAt = ({ log, highWatermark }: Partition, offset: number): number =>
+    offset >= highWatermark ? 0 : Math.max(0, now - writtenAt(log, offset)) / 1_000
+  const oldest = (among: readonly Partition[], offset: Offset): number =>
+    Math.max(0, ...among.map((partition) => ageAt(partition, Math.max(partition.log.start, offset(partition)))))
+  const sum = (count: Offset): number => owed.reduce((total, partition) => total + Math.max(0, count(partition)), 0)
+  return {
+    groupId: group.id,
+    condition,
+    isHealthy: application.isHealthy,
+    hasCommits: group.commits.size > 0,
+    /** Kafka has removed the group, although no operator has deleted it. */
+    isExpired: condition === 'crashed' && !exists(group),
+    unreadAge: oldest(owed, read),
+    uncommittedAge: oldest(owed, committed),
+    /** Only of the partitions that have a committed offset. */
+    commitAge: oldest([...group.commits.keys()], committed),
+    unreadRecords: sum((p) => p.highWatermark - read(p)),
+    uncommittedRecords: sum((p) => p.highWatermark - committed(p)),
+    /** All records so far that were deleted before the application had read them. */
+    lost: application.skipped + sum((p) => p.log.start - read(p)),
+    /** The records that are deleted ahead of the commits now, read or not. */
+    deletedAhead: sum((p) => p.log.start - committed(p)),
+    /** Of the deleted, unread records. A single record does not count, because it looks like a transaction marker. */
+    lostAge: Math.max(0, ...owed.filter((p) => p.log.start > read(p) + 1).map((p) => ageAt(p, read(p)))),
+    skippedAtStart: application.skippedAtStart,
+    lags: new Map(
+      Array.from(group.commits, ([p, { offset }]) => [
+        p,
+        { records: p.highWatermark - offset, seconds: oldest([p], committed) },
+      ]),
+    ),
+  }
+}
