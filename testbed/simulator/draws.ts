@@ -1,5 +1,6 @@
 /** The kinds of random story. */
 import { Prng } from '../helpers/prng.ts'
+import { consumed, drawConsumers } from './applications/draw.ts'
 import { drawRecurring } from './draw-recurring.ts'
 import { drawRequestFaults, drawSlowBrokers } from './draw-requests.ts'
 import { drawRestart } from './draw-restarts.ts'
@@ -20,24 +21,25 @@ export interface Kind {
 export const kinds = {
   faults: {
     about: 'one to five faults, and an operator who may follow the steps',
-    draw: varied(drawStory),
+    draw: consumed(varied(drawStory)),
     weight: 10,
   },
   turns: { about: 'competing turns, turns just after a fault, and failing logins', draw: varied(drawTurns), weight: 5 },
   starts: { about: 'starts that fail, second processes and missed log lines', draw: varied(drawStarts), weight: 2 },
-  restarts: { about: 'the exporter restarts with its state file', draw: drawRestart, weight: 3 },
+  restarts: { about: 'the exporter restarts with its state file', draw: consumed(drawRestart), weight: 3 },
   operations: {
     about: "the planned work of a cluster's life, from its first start",
     draw: varied(drawLife),
     weight: 1,
   },
   recurring: { about: 'a fault that comes and goes, or work that resembles one', draw: drawRecurring, weight: 1 },
-  slow: { about: 'slow brokers, and then another fault', draw: drawSlowBrokers, weight: 0 },
+  slow: { about: 'slow brokers, and then another fault', draw: consumed(drawSlowBrokers), weight: 0 },
   requests: {
     about: "lost, slow and blocked requests, and faults of the exporter's own host",
-    draw: drawRequestFaults,
+    draw: consumed(drawRequestFaults),
     weight: 0,
   },
+  consumers: { about: 'twenty applications, healthy and broken, and one disturbance', draw: drawConsumers, weight: 0 },
 } as const satisfies Readonly<Record<string, Kind>>
 
 export type KindName = keyof typeof kinds

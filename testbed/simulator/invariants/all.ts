@@ -3,11 +3,13 @@ import { bounds } from '../bounds.ts'
 import { alertComesWhenWritesFail, plannedWorkRaisesNoAlert } from './alerts.ts'
 import { failedStartsHappened, reportsNameTheFaults } from './causes.ts'
 import { noCriticalWhileServed, noImpactWhileServed, noServingWhileFailing } from './client.ts'
+import { consumersAreJudgedRight } from './consumers.ts'
 import { countersAgreeWithIncidents, failoversAgreeWithIncidents, incidentsAgreeWithClient } from './durations.ts'
 import { reportsInventNoEnding } from './ending.ts'
 import { deadBrokerIsShown, fewHandlersAreHeld, slowBrokerIsRead, valuesReturnAfterRepair } from './gate.ts'
 import { failoversTellTheTruth, incidentsTellTheTruth, journalTellsTheTruth } from './good-news.ts'
 import type { Invariant } from './invariant.ts'
+import { lagIsTrue } from './lag.ts'
 import {
   marginAgreesWithMayStop,
   planAgreesWithMayStop,
@@ -88,4 +90,6 @@ export const invariants: readonly Invariant[] = [
   { number: 15, check: valuesReturnAfterRepair, isCheap: true, sight: 'allows' },
   { number: 15, check: slowBrokerIsRead, isCheap: true, sight: 'allows' },
   { number: 15, check: deadBrokerIsShown, isCheap: true, sight: 'allows', graceMs: bounds.exitMs },
+  { number: 14, check: consumersAreJudgedRight, isCheap: true, sight: 'allows' },
+  { number: 14, check: lagIsTrue, isCheap: true, sight: 'allows' },
 ]

@@ -88,7 +88,10 @@ export function* alertsAgreeWithStatus({ outputs }: Moment): Iterable<Objection>
   for (const { name, labels } of outputs.exporter.alerts()) {
     if (evidence[name]?.(outputs, labels['broker']) === false)
       yield [`${name} fires, the status does not show it`, summary]
-    if (level === 'ok' || (level === 'warning' && outageAlerts.includes(name)))
+    // The level is about Kafka. A group's alert has a line of its own in the status.
+    if (labels['consumergroup'] !== undefined) {
+      if (outputs.status.groupAlerts === undefined) yield [`${name} fires, the status does not show it`, summary]
+    } else if (level === 'ok' || (level === 'warning' && outageAlerts.includes(name)))
       yield [`${name} fires, the level is ${level}`, summary]
   }
 }
