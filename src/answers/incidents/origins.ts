@@ -1,6 +1,7 @@
 /**
- * What each kind of fault means for an incident: whether it can be the origin, how it is found, and how a report words
- * it. The names of the origins are in the state file and in the JSON, so they never change.
+ * The faults that can be the origin of an incident: how each is found, and how a report words it. A kind of fault without
+ * a row is never named as a cause. Failed servers and degraded brokers need none, because an incident keeps its own
+ * records of them. The names of the origins are in the state file and in the JSON, so they never change.
  */
 import { brokers, bytesText, list, truncate } from '../../model/text/text.ts'
 import { areCertificatesRead } from '../../engine/tracking/faults/certificates.ts'
@@ -42,17 +43,6 @@ interface OriginRow extends CauseTraits {
   /** The fault is an incident by itself, although every partition and server may look healthy. */
   readonly opensIncident?: true
 }
-
-/** Marks a fault that is no origin because it follows from another one. */
-const effect = [] as const
-/**
- * Marks a fault that needs no row, because an incident keeps its own records of failed servers and degraded brokers.
- */
-const ofServer = [] as const
-/** Marks a fault that the origins in another row already cover. */
-const included = [] as const
-/** Marks a fault that interrupts no partition, or is only about what the exporter sees. */
-const noCause = [] as const
 
 /**
  * The most topics that are named in the cause "min ISR was raised". One change of a broker default raises the min ISR
@@ -198,7 +188,6 @@ const asCause = {
     { ...ofInstability('pauses'), kind: 'unstable', began: (servers) => `${servers} kept pausing` },
     { ...ofInstability('restarts'), kind: 'restart_loop', began: (servers) => `${servers} kept restarting` },
   ],
-  cannot_connect: noCause,
   address_wrong: [
     {
       kind: 'address_wrong',
@@ -329,101 +318,9 @@ const asCause = {
       ended: (servers) => `replication between ${servers} resumed`,
     },
   ],
+} as const satisfies Partial<Record<FaultKind, readonly OriginRow[]>>
 
-  cluster_unreachable: ofServer,
-  broker_down: ofServer,
-  broker_degraded: ofServer,
-  maintenance: ofServer,
-
-  voter_unstable: included,
-  replicas_offline: included,
-  replicas_stuck: included,
-  no_elections: included,
-
-  under_replicated: effect,
-  isr_not_expanding: effect,
-  catching_up: effect,
-  leaderless: effect,
-  leaderless_redundant: effect,
-  unreachable_leader: effect,
-  unreachable_isr: effect,
-  writes_stalled: effect,
-  canary_failing: effect,
-  under_min_isr: effect,
-  under_min_isr_several_missing: effect,
-  probably_under_min_isr: effect,
-  stalled_groups: effect,
-  transactions_stalled: effect,
-  coordinator_loading: effect,
-  no_broker_margin: effect,
-  no_quorum_margin: effect,
-  broker_crash_loop: ofServer,
-  access_revoked: noCause,
-  controller_silent: noCause,
-  metadata_disputed: noCause,
-  metadata_not_fetched: noCause,
-  quorum_unstable: effect,
-  voters_exiting: ofServer,
-  stray_logs: effect,
-  zookeeper_standalone: included,
-  records_truncated: effect,
-  canary_records_lost: effect,
-  unclean_election: effect,
-  outage_unresolved: effect,
-  stalls_recurring: effect,
-  recovered: effect,
-
-  never_writable: noCause,
-  unneeded_quorum_lost: noCause,
-  voters_unconfirmed: noCause,
-  loss_unchecked: noCause,
-  controller_disputed: noCause,
-  quorum_address_wrong: noCause,
-  internal_topic_unusable: noCause,
-  transaction_hanging: noCause,
-  compaction_stopped: noCause,
-  producer_id_flood: noCause,
-  topic_silent: noCause,
-  topic_limit_unmatched: noCause,
-  disk_almost_full: noCause,
-  disk_filling: noCause,
-  certificate_expiring: noCause,
-  group_behind: noCause,
-  migration_unsafe: noCause,
-  migration_stuck: noCause,
-  migration_left_over: noCause,
-  group_lost_records: noCause,
-  group_near_retention: noCause,
-  group_beyond_end: noCause,
-  group_never_committed: noCause,
-  blind: noCause,
-  canary_not_working: noCause,
-  local_limit: noCause,
-  logs_unread: noCause,
-  canary_waiting: noCause,
-  canary_uncovered: noCause,
-  no_access: noCause,
-  starting: noCause,
-  over_limit: noCause,
-  groups_unlisted: noCause,
-  leaders_unprobed: noCause,
-  brokers_unsettled: noCause,
-  probe_late: noCause,
-  follower_unconfirmed: noCause,
-  partitions_unknown: noCause,
-  writes_unproven: noCause,
-  request_unanswered: noCause,
-  canary_unanswered: noCause,
-  stalls_unwatched: noCause,
-  too_large: noCause,
-  min_isr_unread: noCause,
-  min_isr_restored: noCause,
-  quorum_suspect: noCause,
-  quorum_unwatched: noCause,
-  zookeeper_silent: noCause,
-} as const satisfies Record<FaultKind, readonly OriginRow[]>
-
-export type OriginKind = (typeof asCause)[FaultKind][number]['kind']
+export type OriginKind = (typeof asCause)[keyof typeof asCause][number]['kind']
 
 export interface FaultOrigin extends FaultOccurrence {
   readonly kind: OriginKind
