@@ -26,12 +26,15 @@ const order = [
 const engineFloors = [
   'engine/subjects/',
   'engine/history.ts',
+  'engine/memories.ts',
   'engine/update/',
   'engine/judgement.ts',
   'engine/records/',
   'engine/situation.ts',
   'engine/questions/',
   'wording/',
+  'engine/tracking/faults/fault.ts',
+  'checks/',
   'engine/tracking/',
   'engine/clock-steps.ts',
   'engine/time-shift.ts',
@@ -43,7 +46,9 @@ const engineFloors = [
 const net = 'collect/net/'
 const protocols = [net, 'collect/kafka/', 'collect/zookeeper/', 'collect/logs/']
 const sources = 'collect/sources/'
-const verdicts = ['engine/', 'wording/']
+/** The core reads the checks only as a whole, so that it names none. */
+const allChecks = ['checks/all.ts', 'checks/check.ts']
+const verdicts = ['engine/', 'wording/', ...allChecks]
 const faults = 'engine/tracking/faults/'
 const lifecycle = 'engine/tracking/alert-lifecycle/'
 const store = 'engine/store.ts'
@@ -79,8 +84,11 @@ const mayImport = {
   'collect/pod-logs/': [net, 'collect/kubernetes/', 'collect/logs/parse/', 'collect/logs/remote/'],
   [sources]: [...protocols, 'collect/pod-logs/'],
 
-  'engine/': [],
+  'engine/': allChecks,
   'wording/': ['engine/'],
+  'checks/check.ts': ['engine/', 'wording/'],
+  'checks/index.ts': ['checks/'],
+  'checks/all.ts': [...verdicts, 'checks/index.ts'],
   [lifecycle]: verdicts,
   [store]: [...verdicts, 'engine/clock-steps.ts', `${lifecycle}recovery.ts`, sources],
 
@@ -95,7 +103,7 @@ const mayImport = {
   'answers/may-stop/': [...judged, store, turns, journal],
   'answers/risks/': [
     // A forecast is an ordinary finding, and has the same words as in the status.
-    ...['answers/status/notice-text.ts', 'answers/status/problem-text.ts', 'answers/advice/room-steps.ts'],
+    ...['answers/status/notice-text.ts', 'answers/status/problem-text.ts', 'answers/advice/next-steps.ts'],
     ...verdicts,
     store,
   ],
@@ -126,6 +134,7 @@ const mayImport = {
     topics,
     failoverTest,
     'wording/sentences.ts',
+    'wording/group-diagnosis.ts',
     'engine/questions/what-if/tolerance.ts',
     'outputs/report/',
     `${net}event-loop.ts`,
@@ -194,6 +203,9 @@ const mayImport = {
   'main.ts': ['commands/cli/', 'commands/sidecar/', 'commands/analyze/', 'config/'],
 }
 
+/** What the folder of a check may import. It needs no row, and cannot import another check. */
+const forCheck = ['engine/', 'wording/', 'checks/check.ts']
+
 const inSource = (path) => relative(source, path).replaceAll(sep, '/')
 
 const inRoot = (path) => relative(root, path).replaceAll(sep, '/')
@@ -218,7 +230,8 @@ export function importProblem(file, specifier) {
   const folder = Object.keys(mustNotImport).find((key) => inRoot(file).startsWith(key))
   if (folder !== undefined) return machineryProblem(folder, file, specifier)
   const path = inSource(file)
-  const [key] = Object.keys(mayImport)
+  const check = /^checks\/[^/]+\//.exec(path)?.[0]
+  const [key = check] = Object.keys(mayImport)
     .filter((prefix) => path.startsWith(prefix))
     .sort((a, b) => b.length - a.length)
   if (key === undefined) return `src/${path} is in no layer: add its folder to scripts/layers.mjs`
@@ -247,7 +260,7 @@ function floorProblem(path, target) {
 }
 
 function folderProblem(key, target) {
-  const allowed = [key, 'model/', ...mayImport[key]]
+  const allowed = [key, 'model/', ...(mayImport[key] ?? forCheck)]
   const part = byNameOnly.find((prefix) => target.startsWith(prefix)) ?? ''
   if (allowed.some((prefix) => target.startsWith(prefix) && prefix.startsWith(part))) return undefined
   return `${key} must not import ${target}; it may import ${allowed.join(', ')} (scripts/layers.mjs)`

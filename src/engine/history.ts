@@ -9,7 +9,6 @@ import type { Liveness } from '../model/facts/liveness.ts'
 import type { Logs } from '../model/facts/logs.ts'
 import type { Topology } from '../model/facts/topology.ts'
 import type { FactName } from '../model/view.ts'
-import type { Granted } from './subjects/brokers/access.ts'
 import type { AddressProblems } from './subjects/brokers/addresses.ts'
 import type { BrokerVerdicts } from './subjects/brokers/brokers.ts'
 import type { Racks } from './subjects/brokers/racks.ts'
@@ -29,9 +28,6 @@ import {
   type Disagreements,
   type ZnodeDisagreements,
 } from './subjects/disagreements.ts'
-import { noCompactionHistory, type CompactionHistory } from './subjects/compaction/compaction.ts'
-import { noProducerIds, type ProducerIdHistory } from './subjects/producer-ids.ts'
-import type { TopicActivity } from './subjects/topics/activity.ts'
 import type { HeldGroups } from './subjects/held/lag.ts'
 import type { HeldOffsets } from './subjects/held/offsets.ts'
 import type { Memo } from './subjects/memo.ts'
@@ -69,7 +65,6 @@ export interface History extends Coordination {
   /** `mono` ms at which this process started. */
   readonly startedAt: number
   readonly recognition: Recognition
-  readonly granted: Granted
   readonly uncleanTopics: UncleanTopics
   /**
    * The newest probe results and topology. They are kept however old they are, because a total outage leaves no other
@@ -129,9 +124,8 @@ export interface History extends Coordination {
   readonly commitProofs: CommitProofs
   readonly degradation: DegradationHistory
   readonly canary: CanaryHistory
-  readonly compaction: CompactionHistory
-  readonly producerIds: ProducerIdHistory
-  readonly topicActivity: TopicActivity | undefined
+  /** What the checks remember, by the key of each memory (memories.ts). */
+  readonly memories: ReadonlyMap<string, unknown>
   /** The newest summary of the log files. It is kept however old it is, because its counters must not decrease. */
   readonly logs: Logs | undefined
   readonly serverLogs: readonly ServerLog[]
@@ -165,7 +159,6 @@ export function firstHistory(now: Instant): History {
   return {
     startedAt: now.mono,
     recognition: nothingRecognized,
-    granted: [],
     uncleanTopics: noUncleanTopics,
     liveness: undefined,
     topology: undefined,
@@ -203,9 +196,7 @@ export function firstHistory(now: Instant): History {
     copySamples: [],
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
-    compaction: noCompactionHistory,
-    producerIds: noProducerIds,
-    topicActivity: undefined,
+    memories: new Map(),
     stalls: noStallHistory,
     unresponsiveFollowers: noUnresponsiveFollowers,
     commitProofs: noCommitProofs,
@@ -227,7 +218,6 @@ export function forgetCluster(history: History): History {
   return {
     ...history,
     recognition: nothingRecognized,
-    granted: [],
     uncleanTopics: noUncleanTopics,
     topologyAt: undefined,
     slowPeriods: noSlowPeriods,
@@ -245,9 +235,7 @@ export function forgetCluster(history: History): History {
     copySamples: [],
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
-    compaction: noCompactionHistory,
-    producerIds: noProducerIds,
-    topicActivity: undefined,
+    memories: new Map(),
     stalls: noStallHistory,
     unresponsiveFollowers: noUnresponsiveFollowers,
     commitProofs: noCommitProofs,
@@ -272,11 +260,11 @@ const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => P
   zookeeper: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'zookeeper') }),
   quorum: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'kraft') }),
   sessions: ({ sessions }) => ({ sessions: { ...sessions, brokers: new Map() } }),
-  znodes: () => ({ znodeDisagreements: noZnodeDisagreements, producerIds: noProducerIds }),
+  znodes: () => ({ znodeDisagreements: noZnodeDisagreements }),
   disks: () => ({ disks: noDisks }),
-  offsets: () => ({ heldOffsets: undefined, topicActivity: undefined }),
+  offsets: () => ({ heldOffsets: undefined }),
   groups: () => ({ groups: undefined, stalledGroups: undefined, heldGroups: undefined }),
-  logs: () => ({ logs: undefined, serverLogs: [], producerIds: noProducerIds }),
+  logs: () => ({ logs: undefined, serverLogs: [] }),
   // Keep `lostAt`, so that the alert about lost records lasts as long as usual.
   canary: ({ canary }) => ({ canary: { ...noCanaryHistory, lostAt: canary.lostAt } }),
 }

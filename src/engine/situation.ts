@@ -21,6 +21,8 @@ export interface Situation {
   readonly view: View
   readonly history: History
   readonly judgement: Judgement
+  /** The brokers that a check expects to fail before a stop would be over. */
+  readonly failingBrokers: readonly number[]
   readonly conditions: readonly ConditionState[]
   /**
    * The turns (restart locks) that have not expired, oldest first. `heldTurns` selects those that can block a new

@@ -58,12 +58,15 @@ import type { Situation } from './situation.ts'
 import { nextEpisodeRecords } from './tracking/episodes/episodes.ts'
 import { mayLosePackets } from './subjects/episodes/own-trouble.ts'
 import { haveAllRecovered, pagesAmong, type Firing } from './tracking/alert-lifecycle/recovery.ts'
+import { withoutMemoriesOf, type Memory } from './memories.ts'
+import { checkMemories, failingBrokersOf } from '../checks/all.ts'
 
 export interface State extends WithClockSteps {
   readonly at: Instant
   readonly view: View
   readonly history: History
   readonly judgement: Judgement
+  readonly failingBrokers: readonly number[]
   readonly conditions: readonly ConditionState[]
   readonly turns: readonly Turn[]
   readonly pods?: ServerPods | undefined
@@ -165,7 +168,7 @@ interface Arrival {
 export class Store {
   #state: State
   #alertedAt: number
-  #options: StoreOptions
+  #options: StoreOptions & { readonly memories: readonly Memory[] }
   readonly #counters = new Map<FactName, SourceCounters>()
   readonly #listeners: Listener[] = []
   readonly #clockSteps = new ClockSteps()
@@ -183,7 +186,7 @@ export class Store {
   #postponedAt: Instant | undefined
 
   constructor(options: StoreOptions) {
-    this.#options = options
+    this.#options = { ...options, memories: checkMemories }
     const at = options.clock()
     const history = firstHistory(at)
     this.#alertedAt = at.mono
@@ -197,6 +200,7 @@ export class Store {
       view,
       history,
       judgement,
+      failingBrokers: [],
       conditions,
       turns: [],
       failovers: noFailovers,
@@ -348,7 +352,7 @@ export class Store {
     this.#restore({ failovers: withoutSource(this.#state.failovers, name, wall) })
     this.#change(({ view, history }) => ({
       view: { ...view, [name]: undefined },
-      history: forgetSource(history, name),
+      history: { ...forgetSource(history, name), memories: withoutMemoriesOf(name, checkMemories, history.memories) },
     }))
   }
 
@@ -480,7 +484,8 @@ export class Store {
     const fresh = this.#withoutStaleFacts(known.view, at)
     const sources = new Map([...this.#counters].map(([name, counters]) => [name, counters.status]))
     const { history, judgement } = judgeWithLifecycles(before, fresh, known.history, at)
-    const facts = { at, view: fresh, history, judgement }
+    const failingBrokers = failingBrokersOf({ at, view: fresh, history, judgement })
+    const facts = { at, view: fresh, history, judgement, failingBrokers }
     const turns = nextTurns(currentTurns, facts)
     const isNeeded = (kind: 'zookeeper' | 'kraft'): boolean => decidesFailover({ history }, kind)
     const adding = history.partitions?.reassignments.adding.value
@@ -537,10 +542,10 @@ export class Store {
  * an exit cause in a lifecycle in turn proves that a broker is down.
  */
 function judgeWithLifecycles(before: State, view: View, known: History, at: Instant) {
-  const { conditions, turns, podRestarts, failovers, repeatedErrors } = before
+  const { failingBrokers, conditions, turns, podRestarts, failovers, repeatedErrors } = before
   const judgement = judge(view, known, at)
   const lifecycles = nextLifecycles(
-    { at, view, history: known, judgement, conditions, turns, podRestarts, failovers, repeatedErrors },
+    { at, view, history: known, judgement, failingBrokers, conditions, turns, podRestarts, failovers, repeatedErrors },
     before.judgement,
   )
   if (lifecycles === known.lives) return { history: known, judgement }

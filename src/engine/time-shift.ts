@@ -12,6 +12,8 @@ import type { Account } from './tracking/ledger/account.ts'
 import type { Ledger } from './tracking/ledger/ledger.ts'
 import type { PartitionHealth } from './subjects/partitions/health.ts'
 import type { Situation } from './situation.ts'
+import { shiftMemories } from './memories.ts'
+import { checkMemories } from '../checks/all.ts'
 
 const instant: Shift<Instant> = ({ mono, wall }, { byMs }) => ({ mono, wall: wall + byMs })
 
@@ -40,7 +42,7 @@ const history = someFieldsOf<History>({
   degradation: someFieldsOf({ notWriting: valuesOf(time) }),
   disks: someFieldsOf({ brokers: valuesOf(someFieldsOf({ at: instant })) }),
   canary: someFieldsOf({ lostAt: time }),
-  topicActivity: someFieldsOf({ lastRecordAt: times }),
+  memories: (values, step) => shiftMemories(checkMemories, values, step),
   stalledGroups: someFieldsOf({ value: eachOf(someFieldsOf({ since: time })) }),
   dataLoss,
   sessions,

@@ -67,9 +67,8 @@ import { awaitedPolls } from '../engine/questions/first-polls.ts'
 import { Store, tickMs, type State } from '../engine/store.ts'
 import { turnSection } from '../outputs/state-file/turns-section.ts'
 import type { WebDeps } from '../outputs/web/contract.ts'
-import { compactionSection } from '../outputs/state-file/compaction-section.ts'
-import { topicActivitySection } from '../outputs/state-file/topic-activity-section.ts'
 import { migrationSection } from '../outputs/state-file/migration-section.ts'
+import { memoriesSection } from '../outputs/state-file/memories-section.ts'
 
 /**
  * How long the state is not trusted after an exception: may-stop does not say yes, and a cluster of a fleet serves its
@@ -213,8 +212,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     turnSection(store, clock),
     groupSection(store, clock),
     migrationSection(store),
-    compactionSection(store),
-    topicActivitySection(store, clock),
+    memoriesSection(store, clock),
     freeSpaceSection(store, clock),
     forRules.section,
     heldAlertSection(forRules.held),

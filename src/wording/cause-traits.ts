@@ -1,4 +1,5 @@
 /** What the search for an incident's causes, and its story, need to know about a kind of cause. */
+import type { Situation } from '../engine/situation.ts'
 
 /**
  * The strength of the evidence for a candidate cause, the weakest first. Of two candidates that begin together, the one
@@ -29,3 +30,25 @@ export interface CauseTraits {
 }
 
 export const workedAgain = (servers: string): string => `${servers} worked normally again`
+
+export interface FaultOccurrence {
+  /** For a link: the follower, then the leader. For a quorum: the brokers that are voters. */
+  readonly brokers: readonly number[]
+  /** The directory, address, topic, voter or kind of quorum, or empty. */
+  readonly subject: string
+  /** Unix ms, if the fault is known to have begun before it was detected. */
+  readonly since?: number | undefined
+}
+
+export interface OriginRow extends CauseTraits {
+  readonly kind: string
+  readonly find: (situation: Situation) => readonly Partial<FaultOccurrence>[]
+  /**
+   * Whether `find` could see the fault now. A fault that `find` no longer returns counts as over only if this is true.
+   */
+  readonly isChecked: (situation: Situation, fault: FaultOccurrence) => boolean
+  /** A clause that can follow "It began when". */
+  readonly began: (servers: string, fault: FaultOccurrence, were: 'was' | 'were') => string
+  /** The fault is an incident by itself, although every partition and server may look healthy. */
+  readonly opensIncident?: true
+}

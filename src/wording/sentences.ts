@@ -1,4 +1,5 @@
 /** The typed parts of advice. Outputs select among them, so that no output has to parse a text. */
+import { serverListText, type ServerName } from '../model/records/turns.ts'
 
 export interface Sentence {
   readonly text: string
@@ -118,3 +119,23 @@ export interface Wording {
   /** Replaces `text` if no finding is critical or unknown. */
   readonly whileServing?: string
 }
+
+/** ` (broker 2)`, because an address often does not show which server runs there. */
+export const serversNote = (servers: readonly ServerName[]): string =>
+  servers.length === 0 ? '' : ` (${serverListText(servers)})`
+
+export const quorumHas = { zookeeper: 'ZooKeeper has', kraft: "Kafka's controllers have" } as const
+
+export const onStatusPage = "The exporter's status page shows the cause and the fix."
+
+export interface RiskText {
+  readonly title: string
+  /** What would happen. */
+  readonly effect: string
+  readonly fix: string
+  /** Completes "one broker failure would", if that is certain. */
+  readonly oneFailureWould?: string | undefined
+}
+
+/** The fix for too few servers or racks on a managed service. */
+export const zonesAdvice = "Choose a cluster that spans three zones in the provider's console, or ask the provider."

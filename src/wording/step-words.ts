@@ -135,3 +135,12 @@ export function hostsOf({ action, targets }: Step): readonly string[] {
 export function hostsText(hosts: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
   return `${hosts.length === 1 || conjunction === 'or' ? 'host' : 'hosts'} ${list(hosts, conjunction)}`
 }
+
+export interface ReasonRow {
+  /**
+   * The explanation of the reason. It has to fit every action and any targets, because a dashboard knows only the
+   * labels of `kafka_ha_next_step`.
+   */
+  readonly why: string
+  readonly words: Words
+}

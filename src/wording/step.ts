@@ -165,13 +165,14 @@ export interface StepTarget {
   readonly host?: string
 }
 
-export interface Step {
+/** A check may add reasons of its own. */
+export interface Step<Reason extends string = StepReason> {
   readonly action: Action
   readonly kind: 'broker' | 'zookeeper' | 'controller' | 'topic'
   readonly targets: readonly StepTarget[]
   /** How many of the targets need the action. The operator may choose which. */
   readonly needed: number
-  readonly reason: StepReason
+  readonly reason: Reason
   /** Seconds until the action may be taken. For a `wait` step, seconds until the awaited event happens. */
   readonly notBefore?: number | undefined
   /** `notBefore` is only an upper bound, because the targets are shutting down and will close their sessions. */
@@ -204,7 +205,12 @@ export interface Step {
   readonly beside?: 'start' | 'restart'
 }
 
-export function brokerStep(action: Action, ids: readonly number[], reason: StepReason, needed = ids.length): Step {
+export function brokerStep<Reason extends string = never>(
+  action: Action,
+  ids: readonly number[],
+  reason: StepReason | Reason,
+  needed = ids.length,
+): Step<StepReason | Reason> {
   return { action, kind: 'broker', targets: ids.map((id) => ({ id: String(id), name: String(id) })), needed, reason }
 }
 

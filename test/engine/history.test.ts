@@ -37,7 +37,7 @@ class Steps {
     const at = { mono: this.#now, wall: this.#now }
     const before = this.#step
     const view: View = { ...before.view, [name]: { value, at } }
-    this.#step = applyNewFact(before.history, view, name, at, { brokerRetentionMs: 3_600_000 })
+    this.#step = applyNewFact(before.history, view, name, at, { brokerRetentionMs: 3_600_000, memories: [] })
     return { ...this.#step, triggered: [...triggered(before.history, this.#step.history)].sort() }
   }
 }

@@ -16,6 +16,7 @@ import { caution, cautionWithReason, textOf, type Caution } from '../../wording/
 import { keepDisks, possiblyRunning, withEachCautionOnce } from './shared-cautions.ts'
 import { restartsBroker } from './step-guards.ts'
 import { idsOf } from '../../wording/step.ts'
+import { checkAlerts } from '../../checks/all.ts'
 
 interface Row {
   /** The cautions to give if no facts are known. They must be right beside any step. */
@@ -139,7 +140,9 @@ const rows: Readonly<Partial<Record<AlertName, readonly Row[]>>> = {
   KafkaAcksAllWritesUnstable: [askFirst],
   KafkaPartitionsUnderReplicated: [askFirst],
   KafkaLogDirOffline: [askFirst],
-  KafkaDiskAlmostFull: [askFirst],
+  ...Object.fromEntries(
+    [...checkAlerts.values()].filter(({ warnsOfRestarts }) => warnsOfRestarts).map(({ name }) => [name, [askFirst]]),
+  ),
   KafkaBrokerDegraded: [askBeforeAnyStop],
   KafkaQuorumLost: [noRestarts],
   KafkaPartitionLeadersUnreachable: [noRestarts],

@@ -13,8 +13,8 @@ import type { DiskProblem } from '../../engine/subjects/brokers/disk-problem.ts'
 import { failedDirAction, recoverBrokers } from './recovery.ts'
 import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
 import { degradedAdvice, stopsBroker } from './replication-faults.ts'
-import { fillingSteps } from './room-steps.ts'
 import { brokerStep, type Action, type StepReason, type Step } from '../../wording/step.ts'
+import { fillingSteps } from '../../wording/filling-steps.ts'
 
 /** Why the restart of a broker with an offline log directory has to wait. */
 export type Deferral =

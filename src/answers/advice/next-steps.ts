@@ -9,7 +9,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { isFailoverOverdue, isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
 import { presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
-import { affectedRows, isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
+import {
+  affectedRows,
+  isOutageInMetadata,
+  shownFaults,
+  type ShownFault,
+  type AnyShownFault,
+} from '../../engine/tracking/faults/faults.ts'
 import { awaitingCatchUp, withReplicaIn } from '../../engine/tracking/faults/min-isr-recovery.ts'
 import { haveSessionsExpired, isElecting, type StalledElectionsDetail } from '../../engine/tracking/faults/outages.ts'
 import { outOfSyncBrokers } from '../../engine/tracking/faults/replicas.ts'
@@ -29,7 +35,7 @@ import {
   type UnreachableLeader,
 } from '../../engine/questions/what-if/pending-failover.ts'
 import { none, ofLeaderless, ofLogDir, ofLostQuorum, ofStall, ofTotalOutage, type Cautions } from './cautions.ts'
-import { renewalSteps, withoutLockedOut } from './certificate-steps.ts'
+import { withoutLockedOut } from './certificate-steps.ts'
 import { diskAdvice, stallingDirs, type DiskAdvice } from './disk-steps.ts'
 import { electionSteps, forcedElectionSteps, minIsrCautions } from './election-steps.ts'
 import { withinEvidence } from './evidence.ts'
@@ -74,6 +80,8 @@ import { migrationStep } from './migration-steps.ts'
 import { currentAttempt, isStarting } from '../../engine/questions/servers/exits.ts'
 import { unstableStep } from './unstable-steps.ts'
 import { brokerStep, idsOf, type StepReason, type Step, type StepTarget } from '../../wording/step.ts'
+import { checkFaults, withCheckRows } from '../../checks/all.ts'
+import type { OfCore } from '../../engine/tracking/faults/kinds.ts'
 
 /** The steps of all problems in order, without duplicates. */
 export function nextSteps(situation: Situation): readonly Step[] {
@@ -136,10 +144,9 @@ function together(stepsOf: (situation: Situation, brokers: BrokerIds) => readonl
  * The planner for each kind of problem. The order of the entries is the order of the steps: first the kinds that affect
  * clients, then those that only reduce redundancy.
  */
-const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
+const corePlanners: { readonly [Kind in OfCore<ProblemKind>]: ProblemPlanner<Kind> } = {
   // This comes first, because a repair of the cluster may wipe the broker's disk.
   stray_logs: { plan: together((_, brokers) => [brokerStep('repair', brokers, 'stray_logs')]), cautions: none },
-  certificate_expired: { plan: together(renewalSteps), cautions: none },
   cluster_unreachable: {
     plan: together((situation, brokers) =>
       decide([reachAliveBrokers, waitIfStarting, startVotersTogether, startNewestFirst], situation, brokers),
@@ -205,8 +212,6 @@ const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
   },
   broker_down: { plan: together((situation, brokers) => recoverBrokers(situation, brokers, 'down')), cautions: none },
   log_dir_offline: { plan: logDirs, cautions: ofLogDir },
-  disk_almost_full: { plan: logDirs, cautions: none },
-  disk_filling: { plan: logDirs, cautions: none },
   replicas_offline: { plan: logDirs, cautions: ofLogDir },
   broker_unstable: { plan: ofUnstable, cautions: none },
   throttled: { plan: together(throttleSteps), cautions: none },
@@ -234,6 +239,26 @@ const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
   cannot_connect: { plan: perFailure(accessStep), cautions: none },
   maintenance: { plan: together(waitForMaintenance), cautions: none },
 }
+
+/** The problem of a fault whose check declares steps, with just those steps. Empty for any other fault. */
+export function problemOfCheck(situation: Situation, fault: AnyShownFault): readonly Problem[] {
+  const row = checkFaults.get(fault.kind)
+  if (row?.shows !== 'steps') return []
+  // The table of reasons also has those of the checks, although `StepReason` does not list them.
+  const steps = row.steps(fault.detail, situation) as readonly Step[]
+  return [{ kind: fault.kind as ProblemKind, brokers: fault.brokers, fault, steps }]
+}
+
+const ofCheck: ProblemPlanner<ProblemKind> = {
+  plan: (situation, faults) => faults.flatMap((fault) => problemOfCheck(situation, fault)),
+  cautions: none,
+}
+
+const planners = withCheckRows<ProblemPlanner<never>>(
+  corePlanners,
+  { order: 'finding', usual: 'replicas_offline' },
+  ({ shows }) => (shows === 'steps' ? ofCheck : undefined),
+) as { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> }
 
 const problemKinds = Object.keys(planners) as readonly ProblemKind[]
 

@@ -6,6 +6,7 @@ import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import type { UnstableServer } from '../../engine/tracking/faults/unstable.ts'
 import type { Step } from '../../wording/step.ts'
 import type { Deferral } from './disk-steps.ts'
+import type { AnyShownFault } from '../../engine/tracking/faults/faults.ts'
 
 /** One or more faults of a kind, with the steps that fix them. Its wording is in status/problem-text.ts. */
 export interface Problem {
@@ -17,6 +18,8 @@ export interface Problem {
   readonly migration?: MigrationProblemName
   readonly unstable?: UnstableServer
   readonly deferral?: Deferral | undefined
+  /** For the kind of a check, which makes one problem of each fault. */
+  readonly fault?: AnyShownFault
   readonly steps: readonly Step[]
 }
 

@@ -60,6 +60,7 @@ import {
   repairedBy,
   targetsText,
   type Words,
+  type ReasonRow,
 } from '../../wording/step-words.ts'
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
@@ -68,20 +69,13 @@ import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
 import { withRepeatedError } from './repeated-error-text.ts'
 import { restartLoopWords, unstableWords } from './unstable-steps.ts'
 import { idsOf, type StepReason } from '../../wording/step.ts'
-
-interface Row {
-  /**
-   * The explanation of the reason. It has to fit every action and any targets, because a dashboard knows only the
-   * labels of `kafka_ha_next_step`.
-   */
-  readonly why: string
-  readonly words: Words
-}
+import { checkReasons } from '../../checks/all.ts'
 
 const lookAtPod = (happened: string): Words =>
   repairWords((server) => `find out why the pod of ${server} ${happened}, and fix that`)
 
-export const reasons: Readonly<Record<StepReason, Row>> = {
+export const reasons: Readonly<Record<StepReason, ReasonRow>> = {
+  ...checkReasons,
   ...migrationReasons,
   awaited: {
     why: 'Offline partitions wait for their last in-sync replica.',

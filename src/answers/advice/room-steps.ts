@@ -2,52 +2,17 @@
  * The steps against full disks, in the order that ends the trouble: stop what fills them, make room on every disk, and
  * only then start a broker. A start lets writes flow again, and they would fill the disks that are left.
  */
-import type { DiskProblem } from '../../engine/subjects/brokers/disk-problem.ts'
 import { list, truncate } from '../../model/text/text.ts'
-import { isInternalTopic, mayBeCompacted } from '../../engine/questions/brokers/disk-usage.ts'
+import { mayBeCompacted } from '../../engine/questions/brokers/disk-usage.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { isFreeSpaceKnown } from '../../engine/questions/brokers/log-dirs.ts'
-import { isAboutToFail } from '../../engine/subjects/brokers/disks.ts'
 import { toolsDuringFault } from '../../wording/commands.ts'
 import { downBrokerIds, isRecovery, repairBeforeStart } from './recovery.ts'
 import { withCommand, type AdviceLine } from '../../wording/sentences.ts'
 import { byNumber, targetsText, type Words } from '../../wording/step-words.ts'
 import { brokerStep, idsOf, type Step } from '../../wording/step.ts'
-
-const maxTopics = 5
-
-/** Whether a disk is full or will be within the hour, as far as its last report shows. */
-const isUrgent = (disk: DiskProblem): boolean =>
-  disk.state === 'full' || isAboutToFail(disk) || (disk.state === 'filling' && disk.forecast?.pages === true)
-
-/**
- * The step for the topic that grows fastest on each urgent disk. Slower topics may be innocent, and get their turn if
- * the disk keeps filling. Internal topics have no producer that an operator could stop.
- */
-export function writerSteps({ judgement }: Situation): readonly Step[] {
-  const fastest = judgement.disks.filter(isUrgent).flatMap(({ forecast }) => forecast?.topics[0]?.topic ?? [])
-  const names = [...new Set(fastest)].filter((topic) => !isInternalTopic(topic))
-  const targets = names
-    .slice(0, maxTopics)
-    .toSorted()
-    .map((name) => ({ id: name, name }))
-  if (targets.length === 0) return []
-  return [{ action: 'limit_writes', kind: 'topic', targets, needed: targets.length, reason: 'topic_growing' }]
-}
-
-/** The steps for a disk that still works, or did when its broker last answered. */
-export function fillingSteps(situation: Situation, disk: DiskProblem): readonly Step[] {
-  const { broker, path, usableBytes, isNearlyFull } = disk
-  const isDown = situation.judgement.brokers.get(broker)?.state === 'down'
-  const room: Step = {
-    ...brokerStep('make_room', [broker], 'disk_filling'),
-    detail: path,
-    lastFreeBytes: isDown ? usableBytes : undefined,
-    ...(!isDown && isNearlyFull !== true && { hasRoomLeft: true }),
-  }
-  return [...(isUrgent(disk) ? writerSteps(situation) : []), room]
-}
+import { isUrgent, writerSteps, fillingSteps } from '../../wording/filling-steps.ts'
 
 /** If a full disk has or may have taken something offline, puts the steps for all disks before the first start. */
 export function withRoomFirst(situation: Situation, steps: readonly Step[]): readonly Step[] {

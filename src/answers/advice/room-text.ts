@@ -1,65 +1,12 @@
-/** Says what fills a disk, and how to make room on it. */
-import type { DiskProblem } from '../../engine/subjects/brokers/disk-problem.ts'
-import { brokers, bytesText, durationText, list, truncate } from '../../model/text/text.ts'
+/** Says how to make room on a disk. */
+import { brokers, list } from '../../model/text/text.ts'
 import { diskUsage, type Storage } from '../../engine/questions/brokers/disk-usage.ts'
-import type { DiskForecast } from '../../engine/subjects/disks/forecast.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { writerSteps } from './room-steps.ts'
-import { directoryText } from '../../wording/step-words.ts'
 import { idsOf, type Step } from '../../wording/step.ts'
+import { writerSteps, topicText } from '../../wording/filling-steps.ts'
 
 /** The most disks that one text covers, the most urgent first. In the numbered list, each step has its own text. */
 const maxDisks = 3
-
-const nameOf = ({ topic }: { readonly topic: string }): string => truncate(topic, 80)
-
-const rateText = (bytesPerSecond: number): string => `${bytesText(bytesPerSecond)}/s`
-
-export interface FillingText {
-  readonly clause: string
-  readonly causes: readonly string[]
-  readonly figures: readonly string[]
-}
-
-/** Says when a disk will be full, what drives that, and how much is free. */
-export function fillingText(situation: Situation, disk: DiskProblem): FillingText {
-  const { broker, path, usableBytes, totalBytes, fullAt, forecast } = disk
-  const name = `the disk of broker ${broker}${directoryText(path)}`
-  if (situation.judgement.brokers.get(broker)?.state === 'down') {
-    const state = disk.isNearlyFull === true ? 'nearly full' : 'filling up'
-    return { clause: `${name} was ${state} when the broker last answered`, causes: [], figures: [] }
-  }
-  const ofTotal = totalBytes === undefined ? '' : ` of ${bytesText(totalBytes)}`
-  const figures = usableBytes === undefined ? [] : [`Broker ${broker} has ${bytesText(usableBytes)}${ofTotal} free.`]
-  if (fullAt === undefined || forecast === undefined)
-    return { clause: `${name} is nearly full`, causes: usageSentences(situation, disk), figures }
-  const seconds = Math.round((fullAt - situation.at.wall) / 1_000)
-  const when = seconds < 60 ? 'within a minute' : `in about ${durationText(Math.max(120, seconds))}`
-  const usage = forecast.driver === 'writes' && forecast.topics.length === 0 ? usageSentences(situation, disk) : []
-  return { clause: `${name} will be full ${when}`, causes: [growthSentence(forecast), ...usage], figures }
-}
-
-function growthSentence({ driver, topics, bytesPerSecond }: DiskForecast): string {
-  if (driver === 'copying') return 'The replicas that are being copied to it do not fit.'
-  if (driver === 'new_replicas') return `Replicas keep being added to it, and it fills at ${rateText(bytesPerSecond)}.`
-  if (driver === 'other_files')
-    return `Files other than this broker's log segments fill it at ${rateText(bytesPerSecond)}.`
-  const [first, ...others] = topics
-  if (first === undefined) return `It fills at ${rateText(bytesPerSecond)}.`
-  const more = others.map((each) => `${nameOf(each)} by ${rateText(each.bytesPerSecond)}`)
-  return `Topic ${list([`${nameOf(first)} grows by ${rateText(first.bytesPerSecond)}`, ...more])}.`
-}
-
-function usageSentences(situation: Situation, { broker, path }: DiskProblem): readonly string[] {
-  const { topics = [], otherBytes } = diskUsage(situation, broker, path) ?? {}
-  const named = list(topics.map((each) => `${nameOf(each)} (${bytesText(each.bytes)})`))
-  return [
-    ...(otherBytes === undefined ? [] : [`Files other than this broker's log segments take ${bytesText(otherBytes)}.`]),
-    ...(topics.length === 0
-      ? []
-      : [`The largest ${topics.length === 1 ? 'topic there is' : 'topics there are'} ${named}.`]),
-  ]
-}
 
 type DiskSpaceRemedy = (topics: string, isManaged: boolean, leaders: string) => string
 
@@ -131,7 +78,7 @@ export function roomSentences(steps: readonly Step[], situation: Situation): rea
       const same = topics.filter((topic) => topic.storage === storage)
       if (same.length === 0) return []
       const ids = [...new Set(same.flatMap(({ leaders = [] }) => leaders))].sort((a, b) => a - b)
-      return remedy(list([...new Set(same.map(nameOf))].sort()), isManaged, brokers(ids))
+      return remedy(list([...new Set(same.map(topicText))].sort()), isManaged, brokers(ids))
     }),
   ]
 }

@@ -4,45 +4,18 @@
  * records of them. The names of the origins are in the state file and in the JSON, so they never change.
  */
 import { brokers, bytesText, list, truncate } from '../../model/text/text.ts'
-import { areCertificatesRead } from '../../engine/tracking/faults/certificates.ts'
 import { wouldShowStuckReplicas } from '../../engine/tracking/fault-ends.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
-import { areDisksKnown } from '../../engine/tracking/faults/replicas.ts'
 import { isAddressRight } from '../../engine/tracking/faults/setup.ts'
-import {
-  rejectedCertificates,
-  rejectingTheExporter,
-  type CertificateVerdict,
-} from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { workedAgain, type CauseTraits } from '../../wording/cause-traits.ts'
+import { workedAgain, type FaultOccurrence, type OriginRow } from '../../wording/cause-traits.ts'
 import { unstableServers, type UnstableServer } from '../../engine/tracking/faults/unstable.ts'
 import { wallOf } from '../../model/time/instant.ts'
-
-interface FaultOccurrence {
-  /** For a link: the follower, then the leader. For a quorum: the brokers that are voters. */
-  readonly brokers: readonly number[]
-  /** The directory, address, topic, voter or kind of quorum, or empty. */
-  readonly subject: string
-  /** Unix ms, if the fault is known to have begun before it was detected. */
-  readonly since?: number | undefined
-}
-
-interface OriginRow extends CauseTraits {
-  readonly kind: string
-  readonly find: (situation: Situation) => readonly Partial<FaultOccurrence>[]
-  /**
-   * Whether `find` could see the fault now. A fault that `find` no longer returns counts as over only if this is true.
-   */
-  readonly isChecked: (situation: Situation, fault: FaultOccurrence) => boolean
-  /** A clause that can follow "It began when". */
-  readonly began: (servers: string, fault: FaultOccurrence, were: 'was' | 'were') => string
-  /** The fault is an incident by itself, although every partition and server may look healthy. */
-  readonly opensIncident?: true
-}
+import { areDisksKnown } from '../../engine/questions/brokers/log-dirs.ts'
+import { checkCauses } from '../../checks/all.ts'
 
 /**
  * The most topics that are named in the cause "min ISR was raised". One change of a broker default raises the min ISR
@@ -82,16 +55,6 @@ function stallingThrottle(situation: Situation): readonly Partial<FaultOccurrenc
   return [{ subject, since: situation.at.wall - lastedMs }]
 }
 
-function rejected(test: (verdict: CertificateVerdict) => boolean): OriginRow['find'] {
-  return (situation) =>
-    rejectedCertificates(situation)
-      .filter(test)
-      .map(({ kind, member, state, certificate }) => ({
-        subject: `${kind} ${member}`,
-        since: state === 'expired' ? certificate.notAfter : undefined,
-      }))
-}
-
 /**
  * The `isChecked` of a fault that shows in the metadata. No fault ends without fresh metadata, so nothing more is
  * needed.
@@ -113,14 +76,6 @@ function isDirChecked(situation: Situation, { brokers: [id = -1], subject }: Fau
 }
 
 const ofDisk = { evidence: 'observed', about: 'disk', isChecked: isDirChecked, ended: workedAgain } as const
-/** The subject is the server's kind and id, such as `zookeeper zk1:2281`. */
-const ofCertificate = {
-  evidence: 'observed',
-  about: 'certificate',
-  isChecked: areCertificatesRead,
-  ended: () => 'valid certificates were in use again',
-} as const
-const ofServerCertificate = { ...ofCertificate, opensIncident: true, blocks: 'new TLS connections' } as const
 
 /** The subject is the server's kind and id, such as `broker 2`. The incident stays open between the episodes. */
 const ofInstability = (pattern: UnstableServer['pattern']) =>
@@ -273,32 +228,7 @@ const asCause = {
       ended: () => 'writes no longer waited for throttled replicas',
     },
   ],
-  certificate_expired: [
-    {
-      ...ofServerCertificate,
-      kind: 'certificate_expired',
-      find: rejected(({ state, isCa }) => state === 'expired' && !isCa),
-      began: (servers) => `the TLS certificate of ${servers} expired`,
-    },
-    {
-      ...ofServerCertificate,
-      kind: 'ca_expired',
-      find: rejected(({ state, isCa }) => state === 'expired' && isCa),
-      began: (servers) => `a CA certificate of ${servers} expired`,
-    },
-    {
-      ...ofServerCertificate,
-      kind: 'certificate_not_yet_valid',
-      find: rejected(({ state }) => state !== 'expired'),
-      began: (servers) => `a TLS certificate of ${servers} was not valid yet`,
-    },
-    {
-      ...ofCertificate,
-      kind: 'exporter_certificate',
-      find: (situation) => rejectingTheExporter(situation).map(({ kind, id }) => ({ subject: `${kind} ${id}` })),
-      began: (servers) => `${servers} rejected the exporter's client certificate, which was expired or not yet valid`,
-    },
-  ],
+  ofChecks: checkCauses,
   // Keep this origin last. There can be more links than a record has room for, and the list is cut at its end.
   link_broken: [
     {
@@ -318,7 +248,7 @@ const asCause = {
       ended: (servers) => `replication between ${servers} resumed`,
     },
   ],
-} as const satisfies Partial<Record<FaultKind, readonly OriginRow[]>>
+} as const satisfies Partial<Record<FaultKind | 'ofChecks', readonly OriginRow[]>>
 
 export type OriginKind = (typeof asCause)[keyof typeof asCause][number]['kind']
 

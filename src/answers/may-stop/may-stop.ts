@@ -32,7 +32,6 @@ import {
   isEmptyStop,
   joiningNodes,
   noServers,
-  failingServers,
   leavingServers,
   stoppingServers,
   withAllNames,
@@ -64,10 +63,10 @@ import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
 import { lastRunningCopy } from '../../engine/questions/what-if/running-copies.ts'
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'
-import { brokersThatMayFill, brokersWithoutTrend } from '../../engine/questions/brokers/free-space.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 import { idsOf, type Step } from '../../wording/step.ts'
+import { failingObjections, withUnknownFailures } from './failing.ts'
 
 export interface Premise extends PremiseResult {
   readonly name: PremiseName
@@ -138,13 +137,13 @@ const premises: readonly (readonly [PremiseName, Check])[] = [
   ['started', forRunningBrokers(haveAllStarted)],
   ['topics', forBrokers(areTopicsVisible)],
   ['migration', keepsMigrationSafe],
-  ['faults', (question) => withDiskTrends(question, hasNoOpenFault(question))],
+  ['faults', (question) => withUnknownFailures(question, hasNoOpenFault(question))],
 ]
 
 export function judgeStop(situation: GateSituation, named: Stop, request: StopRequest = {}): StopVerdict {
   const stop = withAllNames(situation, named)
   // The other servers that may stop at any moment. Those in `stopping` have a turn or a terminating pod. The rest are
-  // `failing`: their disks are about to be full.
+  // about to fail.
   const leaving = exceptServers(leavingServers(situation), stop)
   const stopping = exceptServers(stoppingServers(situation), stop)
   const isAccepted = (objection: Objection): boolean => request.accepted?.includes(ruleOf(objection).reason) === true
@@ -156,7 +155,7 @@ export function judgeStop(situation: GateSituation, named: Stop, request: StopRe
   // The leaving servers block the stop if their absence adds an objection that the caller has not accepted.
   const isBlocked = !isEmptyStop(leaving) && !addedObjections(alone, judge(leaving)).every(isAccepted)
   const overlaps = isBlocked ? whyLeaving(situation, stopping) : []
-  const failing = isBlocked ? [...exceptServers(failingServers(situation), stop).brokers] : []
+  const failing = isBlocked ? failingObjections(situation, stop) : []
   const unread: readonly Objection[] = arePodsCurrent(situation, request.takenAt) ? [] : [{ cause: 'pods_unread' }]
   const all: readonly Premise[] = [
     ...withFailing(alone, failing),
@@ -176,24 +175,11 @@ export function judgeStop(situation: GateSituation, named: Stop, request: StopRe
   }
 }
 
-/** Adds the objection for the brokers whose disks are about to be full to the premise `faults`. */
-function withFailing(judged: readonly Premise[], brokers: readonly number[]): readonly Premise[] {
-  if (brokers.length === 0) return judged
-  const objection: Objection = { cause: 'disk_filling', brokers: brokers.toSorted((a, b) => a - b) }
+/** Adds the objections for the brokers that are about to fail to the premise `faults`. */
+function withFailing(judged: readonly Premise[], failing: readonly Objection[]): readonly Premise[] {
+  if (failing.length === 0) return judged
   const others = judged.find(({ name }) => name === 'faults')?.objections ?? []
-  return [...judged.filter(({ name }) => name !== 'faults'), { name: 'faults', objections: [objection, ...others] }]
-}
-
-/**
- * Adds the remaining brokers' disks that have no trend yet, as in the first minutes after our start. If their writes
- * could fill one within an hour, the answer is not known. Otherwise the answer says that the trend was not checked.
- */
-function withDiskTrends({ situation, stop, running }: Case, faults?: PremiseResult): PremiseResult | undefined {
-  if (running.size === 0 || faults?.objections.length !== 0) return faults
-  const remaining = (ids: readonly number[]): readonly number[] => ids.filter((id) => !stop.brokers.has(id))
-  const brokers = remaining(brokersThatMayFill(situation))
-  if (brokers.length > 0) return { objections: [{ cause: 'disk_may_fill', brokers }] }
-  return remaining(brokersWithoutTrend(situation)).length > 0 ? assumes('disk_trend_unknown') : faults
+  return [...judged.filter(({ name }) => name !== 'faults'), { name: 'faults', objections: [...failing, ...others] }]
 }
 
 /** For each broker, whether it may be stopped on its own. Omits brokers that are not up or whose answer is unknown. */

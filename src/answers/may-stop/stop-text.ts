@@ -14,6 +14,7 @@ import {
   type Objection,
   type PremiseName,
   type StopReason,
+  type ObjectionSentence,
 } from '../../engine/questions/what-if/objections.ts'
 import { listHas } from '../../model/helpers/int-lists.ts'
 import {
@@ -76,12 +77,6 @@ export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   turn: 'no other turn conflicts with this stop',
 }
 
-export interface ObjectionSentence {
-  readonly text: string
-  /** The flag, ACL or setting that would supply the missing fact or end the objection. */
-  readonly todo?: string | undefined
-}
-
 const describeCluster = grantAdvice('Describe on the cluster')
 const listControllers = 'List each controller in --kafka.controller.'
 const allowConf = "Add conf to ZooKeeper's 4lw.commands.whitelist, or let the exporter read /zookeeper/config."
@@ -141,9 +136,6 @@ export const assumptionTexts: Readonly<Record<Assumption, ObjectionSentence>> = 
     text: 'reassignments cannot be listed, so one that began before the exporter started would be missed',
     todo: describeCluster,
   },
-  disk_trend_unknown: {
-    text: "the trend of the remaining brokers' disks, which takes 2 to 6 minutes",
-  },
 }
 
 /** The phrases from which the sentence for an objection is built. */
@@ -186,6 +178,8 @@ const cutOff = (phrases: Phrases): ObjectionSentence => {
 
 const ofMigration = ({ state, objection }: Phrases): ObjectionSentence =>
   obstacleText(objection.migration ?? 'loading', state)
+
+const ofCheck = ({ objection }: Phrases): ObjectionSentence => objection.sentence ?? { text: '' }
 
 const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => ObjectionSentence>> = {
   not_probed: (phrases) => ({
@@ -355,14 +349,8 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
     text: `${mayBeOwnInterruption(state) ? 'a broker did not respond to the exporter' : 'writes waited or failed'} ${Math.ceil(quietMs / 1_000) || 1} s ago, and a stop needs a quiet minute`,
     todo: 'Ask again after that minute, or use --wait.',
   }),
-  disk_filling: ({ brokers: names, ofBrokers }) => ({
-    text: `this stop relies on ${names}, whose ${ofBrokers('disk', 'disks')} will be full within an hour`,
-    todo: 'Follow the next steps on the status page first.',
-  }),
-  disk_may_fill: ({ brokers: names, ofBrokers }) => ({
-    text: `the exporter cannot yet rule out that the ${ofBrokers('disk', 'disks')} of ${names} will be full within an hour`,
-    todo: 'Measuring the trend takes up to 6 minutes.',
-  }),
+  about_to_fail: ofCheck,
+  may_fail: ofCheck,
   slow_broker: (phrases) => ({
     text: `${phrases.brokers} ${phrases.ofBrokers('responds', 'respond')} slowly, and would get more load`,
     todo: 'Follow the next steps on the status page first.',
@@ -470,7 +458,11 @@ const quorumReasons: readonly StopReason[] = ['quorum', 'no-failover', 'unproven
  * The sentence for an assumption. Its remedy is left out if the service does not offer it, or if it is an ACL and Kafka
  * has denied no request.
  */
-export function assumptionText({ judgement: { service, access } }: State, assumption: Assumption): ObjectionSentence {
+export function assumptionText(
+  { judgement: { service, access } }: State,
+  assumption: Assumption | ObjectionSentence,
+): ObjectionSentence {
+  if (typeof assumption !== 'string') return assumption
   const sentence = assumptionTexts[assumption]
   const isUnreadWithoutDenial =
     (assumption === 'broker_settings_unread' && (access.brokerConfigs ?? 0) === 0) ||

@@ -2,10 +2,9 @@
  * Turns the risks into one list of steps with exact commands, in an order that is safe: reassign, verify, raise min
  * ISR, and only then restart brokers. During a fault the only step is to wait.
  */
-import { renewalSentences } from '../../wording/certificate-text.ts'
 import { isPrintable, onlyIf, throttleRate, toolsFor, type KafkaTools } from '../../wording/commands.ts'
 import { planCost, planCostText, type PlanCost } from './plan-cost.ts'
-import { risksOf } from '../../engine/questions/risks/risks.ts'
+import { risksOf, risksOfChecks } from '../../engine/tracking/risks/risks.ts'
 import { riskText } from './risk-text.ts'
 import { reassignmentJson } from './replica-placement.ts'
 import { maxTopicsInCommand, topicFixes, type MinIsrChange, type TopicFixes } from './topic-fixes.ts'
@@ -26,15 +25,14 @@ import {
   mayHaveElr,
   type LeavingBrokers,
 } from '../../engine/questions/risks/fix-facts.ts'
-import { riskNames, type RiskKind } from '../../engine/questions/risks/kinds.ts'
-import { leaderImbalance } from '../../engine/questions/risks/leader-imbalance.ts'
+import { riskNames, type RiskKind, type CoreRiskKind } from '../../engine/tracking/risks/kinds.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
-import { certificateRisk } from '../../engine/questions/servers/certificates.ts'
 import { changeBlockerText, reassignmentBlockerTexts } from './change-blocker-text.ts'
 import { misconfiguredTopics } from '../../engine/questions/groups/internal-topics.ts'
 import { lowerMinIsrCommands, propertiesAdvice } from '../../wording/internal-topic-text.ts'
-import { leftoversOf } from './leftovers.ts'
 import { areReplicasCopies, type Service } from '../../model/facts/service.ts'
+import { zonesAdvice } from '../../wording/sentences.ts'
+import type { CheckRisk } from '../../checks/check.ts'
 
 /** What the printed commands need to know about the user's setup. */
 export interface ReviewOptions {
@@ -97,10 +95,7 @@ type Remedy =
   | 'same_default'
   | 'racks'
   | 'server_list'
-  | 'election'
   | 'internal_topics'
-  | 'leftover'
-  | 'renewal'
   /** No step: the risk's own text asks for more servers. */
   | 'servers'
   /** The lines of server.properties, for a cluster in which topics can have this many replicas. */
@@ -112,14 +107,12 @@ const factor = (key: string, replicas: number): readonly string[] =>
 const minIsrLines = (key: string, replicas: number): readonly string[] =>
   replicas > safeMinIsr ? [...factor(key, replicas), `${key}.min.isr=${safeMinIsr}`] : []
 
-const remedies: Readonly<Record<RiskKind, Remedy>> = {
+const coreRemedies: Readonly<Record<CoreRiskKind, Remedy>> = {
   'topic internal_topic_rf_one': 'replicas',
   'topic unclean_election_enabled': 'unclean_election',
   'topic rf_one': 'replicas',
   'topic min_isr_equals_rf': 'replicas',
   'topic not_compacted': 'compaction',
-  'cluster zookeeper_quorum_small': 'servers',
-  'cluster kraft_quorum_small': 'servers',
   'broker controlled_shutdown_disabled': () => ['controlled.shutdown.enable=true'],
   'broker zookeeper_connect_incomplete': 'server_list',
   'broker controllers_incomplete': 'server_list',
@@ -136,14 +129,11 @@ const remedies: Readonly<Record<RiskKind, Remedy>> = {
   'broker transaction_log_min_isr_one': (replicas) => minIsrLines('transaction.state.log', replicas),
   'broker share_state_rf_one': (replicas) => factor('share.coordinator.state.topic', replicas),
   'broker share_state_min_isr_one': (replicas) => minIsrLines('share.coordinator.state.topic', replicas),
-  'cluster certificate_expiring': 'renewal',
-  'broker leader_imbalance': 'election',
   'topic internal_topic_unusable': 'internal_topics',
-  'topic throttle_left_over': 'leftover',
-  'broker removed_but_registered': 'leftover',
-  'topic canary_weak': 'leftover',
-  'broker canary_only': 'leftover',
 }
+
+/** A check declares the fix for its risk itself. */
+const remedies: Readonly<Partial<Record<RiskKind, Remedy>>> = coreRemedies
 
 function fixedBy(remedy: Remedy): readonly RiskKind[] {
   return riskNames.flatMap(({ kind }) => (remedies[kind] === remedy ? [kind] : []))
@@ -164,8 +154,7 @@ function withoutReassignment(kind: RiskKind): string {
 /** Adapts the fix in a risk's own text, which is written for Kafka that the user runs. */
 export function fixOnService(service: Service, kind: RiskKind, names: readonly string[], fix: string): string {
   const remedy = remedies[kind]
-  if (service.isManaged && (remedy === 'servers' || remedy === 'racks'))
-    return "Choose a cluster that spans three zones in the provider's console, or ask the provider."
+  if (service.isManaged && (remedy === 'servers' || remedy === 'racks')) return zonesAdvice
   if (remedy !== 'replicas' && remedy !== 'spread') return fix
   if (service.reassignments === 'no' && kind !== 'topic min_isr_one') return withoutReassignment(kind)
   if (remedy === 'replicas' && service.replication === 'raft') return addRaftReplicas
@@ -205,22 +194,31 @@ export function fixesOf(
     planBlocker === undefined ? cordonText : reassignmentBlockerTexts[planBlocker],
   )
   const steps = [
-    // Certificates and retention come first, because these risks have a deadline.
-    ...renewalSteps(context),
+    ...stepsOfChecks(context, 'first'),
+    // Retention comes early, because this risk has a deadline.
     ...compactionSteps(context),
     ...internalTopicSteps(context),
     ...uncleanElectionSteps(context),
-    // Leftovers, such as an old throttle, are removed before the reassignment, which sets a throttle of its own.
-    ...leftoversOf(state, tools).map(({ kind, fix, commands }) => linked(fix, [kind], commands)),
+    ...stepsOfChecks(context, 'before_moves'),
     ...reassignmentSteps(context, reassignment),
     ...minIsrSteps(context),
     ...sameDefaultSteps(context),
     ...rackSteps(context),
     ...quorumListSteps(context),
     ...restartSteps(context),
-    ...electionSteps(context),
+    ...stepsOfChecks(context, 'last'),
   ]
   return { steps: [...clientConfigSteps(state, steps), ...steps], reassignment }
+}
+
+function stepsOfChecks(
+  { state, tools }: Context,
+  stage: NonNullable<CheckRisk['fix']>['stage'],
+): readonly LinkedStep[] {
+  return risksOfChecks(state, ({ fix }) => fix?.stage === stage).flatMap(({ kind, row, detail }) => {
+    const step = row.fix?.step(detail, tools)
+    return step === undefined ? [] : [linked(step.text, [kind], step.commands)]
+  })
 }
 
 export function noPlan(reason: string): ReassignmentFix {
@@ -258,13 +256,6 @@ const fixesOfTopics = memoize(
 
 function receiversOf({ moves }: TopicFixes): readonly number[] {
   return [...new Set(moves.flatMap(({ added }) => added))].sort((a, b) => a - b)
-}
-
-function renewalSteps({ state }: Context): readonly LinkedStep[] {
-  const risk = certificateRisk(state)
-  return risk === undefined
-    ? []
-    : [linked(renewalSentences(risk.certificates, risk.isManaged).join(' '), fixedBy('renewal'))]
 }
 
 function compactionSteps({ found, tools }: Context): readonly LinkedStep[] {
@@ -649,10 +640,4 @@ function restartSteps(context: Context): readonly LinkedStep[] {
     restartAdvice(context),
   ].join(' ')
   return [linked(text, kinds, [], properties)]
-}
-
-function electionSteps({ state, found, tools }: Context): readonly LinkedStep[] {
-  if (!found.has('broker leader_imbalance') || leaderImbalance(state)?.isElectionSafe !== true) return []
-  const text = 'Move the leadership back to the preferred leaders.'
-  return [linked(text, fixedBy('election'), [tools.electPreferredLeaders()])]
 }

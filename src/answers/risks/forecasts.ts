@@ -1,18 +1,24 @@
 /** Puts the engine's list of what is coming into words. Part of the public JSON. */
 import { durationText } from '../../model/text/text.ts'
-import type { Severity } from '../../engine/records/faults.ts'
+import type { Severity, FaultSubject } from '../../engine/records/faults.ts'
 import type { State } from '../../engine/store.ts'
-import type { FaultSubject } from '../../engine/tracking/faults/fault.ts'
-import {
-  coverageOf,
-  forecastKinds,
-  forecastsOf,
-  type Coverage,
-  type ForecastFault,
-  type ForecastKind,
-} from '../../engine/tracking/faults/forecasts.ts'
-import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
-import { forecastWordings, type CoverageText, type ForecastText } from './forecast-text.ts'
+import { forecastKinds, forecastsOf, type ForecastFault } from '../../engine/tracking/faults/forecasts.ts'
+import { runbookOf, faultKinds } from '../../engine/tracking/faults/kinds.ts'
+import type { Coverage } from '../../checks/check.ts'
+import { checkFaults } from '../../checks/all.ts'
+import type { FreeSpace } from '../../engine/tracking/faults/fault.ts'
+import type { ShownFault, AnyShownFault } from '../../engine/tracking/faults/faults.ts'
+import { findingsOfFaults, type NoticeKind } from '../status/notice-text.ts'
+import { findingOf } from '../status/problem-text.ts'
+import { problemOfCheck } from '../advice/next-steps.ts'
+
+interface ForecastText {
+  /** What will happen to which subject, when, and what drives it. */
+  readonly text: string
+  readonly advice: string
+  /** For a disk: the samples on which the forecast rests, oldest first. */
+  readonly freeSpace?: readonly FreeSpace[] | undefined
+}
 
 export interface ForecastStatus extends ForecastText {
   /** What runs out. */
@@ -42,7 +48,18 @@ export function forecastStatusesOf(
   return { forecasts, moreForecasts: all.length - forecasts.length }
 }
 
-function statusOf<Kind extends ForecastKind>(fault: ForecastFault<Kind>, state: State): ForecastStatus {
+const isNotice = (fault: AnyShownFault): fault is ShownFault<NoticeKind> => faultKinds[fault.kind].shows === 'text'
+
+/** Words a forecast as the status does. */
+function textOf(fault: AnyShownFault, state: State): ForecastText {
+  const [{ text, advice } = { text: '', advice: '' }] = isNotice(fault)
+    ? findingsOfFaults(state, [fault])
+    : problemOfCheck(state, fault).map((problem) => findingOf(state, problem, false))
+  const freeSpace = checkFaults.get(fault.kind)?.forecasts?.freeSpace?.(fault.detail, state)
+  return { text, advice, ...(freeSpace && { freeSpace }) }
+}
+
+function statusOf(fault: ForecastFault, state: State): ForecastStatus {
   const { kind, resource, subject, severity, runsOutAt, perSecond } = fault
   return {
     resource,
@@ -51,7 +68,7 @@ function statusOf<Kind extends ForecastKind>(fault: ForecastFault<Kind>, state: 
     runsOutAt: runsOutAt === undefined ? undefined : new Date(runsOutAt).toISOString(),
     secondsLeft: runsOutAt === undefined ? undefined : Math.max(0, Math.round((runsOutAt - state.at.wall) / 1_000)),
     perSecond,
-    ...forecastWordings[kind].forecast(fault, state),
+    ...textOf(fault, state),
     runbook: runbookOf(kind),
   }
 }
@@ -64,11 +81,9 @@ export function timeLeftText({ secondsLeft }: Pick<ForecastStatus, 'secondsLeft'
 
 /** What the forecasts have checked and what they could not, as sentences. */
 export function forecastCoverageOf(state: State): { checked: readonly string[]; unchecked: readonly string[] } {
-  const textOf = <Kind extends ForecastKind>(kind: Kind, coverage: Coverage<Kind>): CoverageText =>
-    forecastWordings[kind].coverage(coverage, state)
-  const texts = forecastKinds.map((kind) => textOf(kind, coverageOf(state, kind)))
+  const texts: readonly Coverage[] = forecastKinds.map((kind) => faultKinds[kind].forecasts.coverage(state))
   // Kinds that share a check have the same sentences.
-  const sentences = (key: keyof CoverageText): readonly string[] =>
+  const sentences = (key: keyof Coverage): readonly string[] =>
     [...new Set(texts.flatMap((text) => text[key]))].filter((text) => text !== false)
   return { checked: sentences('checked'), unchecked: sentences('unchecked') }
 }

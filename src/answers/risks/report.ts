@@ -7,8 +7,8 @@ import { brokers, count, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { FailureImpact } from '../../engine/subjects/redundancy/margins.ts'
 import type { RiskSeverity } from '../../engine/subjects/risks/config-kinds.ts'
-import type { RiskName } from '../../engine/questions/risks/kinds.ts'
-import { riskGaps, risksOf, type Risk, type RiskGaps } from '../../engine/questions/risks/risks.ts'
+import type { RiskName } from '../../engine/tracking/risks/kinds.ts'
+import { riskGaps, risksOf, type Risk, type RiskGaps } from '../../engine/tracking/risks/risks.ts'
 import { marginCaveats } from '../../engine/questions/what-if/tolerance.ts'
 import {
   fixesOf,
@@ -20,7 +20,9 @@ import {
   type ReviewOptions,
 } from './fix-steps.ts'
 import { forecastCoverageOf, forecastStatusesOf, type ForecastStatus } from './forecasts.ts'
-import { riskText, type RiskText } from './risk-text.ts'
+import { riskText } from './risk-text.ts'
+import type { RiskText } from '../../wording/sentences.ts'
+import { checkRisks } from '../../checks/all.ts'
 
 export type { FixStep, ReassignmentFix, ReviewOptions }
 
@@ -83,6 +85,13 @@ export function riskReportOf(state: State, options: ReviewOptions = {}): RiskRep
     losses: brokerFailureImpactsOf(state),
     failureCaveats: failureCaveatsOf(state),
   }
+}
+
+/** For a page: leaves out each risk that one of the forecasts repeats. The JSON keeps it. */
+export function withoutRepeats(report: RiskReport): RiskReport {
+  const isRepeated = ({ kind }: RiskStatus): boolean =>
+    report.forecasts.some(({ resource }) => resource === checkRisks.get(kind)?.forecastOf)
+  return { ...report, risks: report.risks?.filter((risk) => !isRepeated(risk)) }
 }
 
 function statusOf(found: Risk, steps: readonly LinkedStep[], { judgement }: State): RiskStatus {

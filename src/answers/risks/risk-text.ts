@@ -1,52 +1,30 @@
 /**
- * The wording of each risk of engine/questions/risks/kinds.ts: what would happen, and the fix. The commands are in
+ * The wording of the core's risks in engine/tracking/risks/kinds.ts: what would happen, and the fix. The commands are in
  * fix-steps.ts.
  */
 import { safeReplicationFactor } from '../../model/facts/configs.ts'
-import { certificateProblemText, renewalSentences } from '../../wording/certificate-text.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
-import { brokers, capitalize, count, list, truncate } from '../../model/text/text.ts'
-import type { RiskDetail, RiskKind } from '../../engine/questions/risks/kinds.ts'
-import type { LeaderImbalance } from '../../engine/questions/risks/leader-imbalance.ts'
-import type { Risk } from '../../engine/questions/risks/risks.ts'
+import { count, truncate } from '../../model/text/text.ts'
+import type { RiskDetail, CoreRiskKind } from '../../engine/tracking/risks/kinds.ts'
+import type { Risk } from '../../engine/tracking/risks/risks.ts'
 import { unusableReason, unusableTitle } from '../../wording/internal-topic-text.ts'
-
-export interface RiskText {
-  readonly title: string
-  /** What would happen. */
-  readonly effect: string
-  readonly fix: string
-  /** Completes "one broker failure would", if that is certain. */
-  readonly oneFailureWould?: string | undefined
-}
+import type { RiskText } from '../../wording/sentences.ts'
+import { checkRisks } from '../../checks/all.ts'
 
 /** `brokerCount` limits the replication factor that the fix may advise. */
-export function riskText<Kind extends RiskKind>(
-  { kind, detail }: { kind: Kind; detail: RiskDetail<Kind> },
+export function riskText(
+  { kind, detail }: Pick<Risk, 'kind' | 'detail'>,
   brokerCount = safeReplicationFactor,
 ): RiskText {
-  return riskTexts[kind](detail, Math.min(brokerCount, safeReplicationFactor))
+  // The compiler cannot relate the detail to its kind.
+  const ofCore = () => riskTexts[kind as CoreRiskKind](detail as never, Math.min(brokerCount, safeReplicationFactor))
+  return checkRisks.get(kind)?.text(detail) ?? ofCore()
 }
 
 /** Names a high risk beside the verdict. */
 export function highRiskSentence(risk: Risk): string {
   const { title, oneFailureWould } = riskText(risk)
   return `High risk: ${oneFailureWould === undefined ? title : `one broker failure would ${oneFailureWould}`}.`
-}
-
-export const rebalancesByItself =
-  'With auto.leader.rebalance.enable=true, Kafka moves them back, by default within 5 minutes.'
-
-export function imbalanceText({ broker, leaders, partitions, extra }: LeaderImbalance): string {
-  return `Broker ${broker} leads ${leaders} of ${count(partitions, 'partition')}, although the preferred leaders of ${extra} of them are in sync.`
-}
-
-function smallQuorum(name: string, voters: number, member: string): RiskText {
-  return {
-    title: `${name} has only ${count(voters, member)}`,
-    effect: `One ${member} failure loses the quorum. Nothing fails over, and no broker can start, until it is back.`,
-    fix: `Run three or five ${member}s on separate hosts.`,
-  }
 }
 
 const addReplicas = 'Raise the replication factor to 3, and then min.insync.replicas to 2. This needs three brokers.'
@@ -58,10 +36,8 @@ const raiseFactor = (prefix: string, replicas: number): string =>
   replicas > 1
     ? `Set ${prefix}.replication.factor=${replicas}.`
     : `With one broker, keep ${prefix}.replication.factor=1. Raise it when you add brokers.`
-const recreateCanary =
-  "delete the canary's topic, unless an application also uses it. The exporter creates it again with --canary.create-topic, and otherwise prints the command."
 
-const riskTexts: { readonly [Kind in RiskKind]: (detail: RiskDetail<Kind>, replicas: number) => RiskText } = {
+const riskTexts: { readonly [Kind in CoreRiskKind]: (detail: RiskDetail<Kind>, replicas: number) => RiskText } = {
   'topic internal_topic_rf_one': ({ names }) => ({
     title: 'Internal topics have only one replica',
     effect:
@@ -94,13 +70,6 @@ const riskTexts: { readonly [Kind in RiskKind]: (detail: RiskDetail<Kind>, repli
       "Schema Registry, Kafka Connect, MirrorMaker and Kafka's coordinators keep their only copy of schemas, configs and offsets in these topics. Retention can delete that, which shows only when they next start.",
     fix: 'Set cleanup.policy=compact. That does not bring back deleted records, so export what a running service still has before its next restart.',
   }),
-  'cluster certificate_expiring': ({ certificates, isManaged }) => ({
-    title: `A TLS certificate ${certificates.every(({ state }) => state === 'overdue') ? 'expires soon' : 'is not valid'}`,
-    effect: certificateProblemText(certificates),
-    fix: renewalSentences(certificates, isManaged).join(' '),
-  }),
-  'cluster zookeeper_quorum_small': ({ voters }) => smallQuorum('ZooKeeper', voters, 'server'),
-  'cluster kraft_quorum_small': ({ voters }) => smallQuorum('The controller quorum', voters, 'controller'),
   'broker controlled_shutdown_disabled': () => ({
     title: 'Brokers shut down without handing over their partitions',
     effect:
@@ -183,35 +152,10 @@ const riskTexts: { readonly [Kind in RiskKind]: (detail: RiskDetail<Kind>, repli
     effect: "Acknowledgements could be lost with one broker's disk, and their records be delivered again.",
     fix: raiseMinIsr('share.coordinator.state.topic', '__share_group_state', replicas),
   }),
-  'broker leader_imbalance': (imbalance) => ({
-    title: 'Leaders are not balanced',
-    effect: `${imbalanceText(imbalance)} It carries their load, and its failure would interrupt all of them.`,
-    fix: rebalancesByItself,
-  }),
   'topic internal_topic_unusable': ({ topics }) => ({
     title: unusableTitle(topics),
     effect: unusableReason(topics),
     fix: 'If clients need them, add brokers or fit the configs to the brokers that there are.',
-  }),
-  'topic throttle_left_over': ({ names }) => ({
-    title: 'A replication throttle is left over',
-    effect: `No reassignment is running, but the replication of ${list(names.map((name) => truncate(name, 60)))} is still throttled. After a restart or a failure, replicas catch up slowly or never.`,
-    fix: 'Unless the throttle is meant to stay, remove it.',
-  }),
-  'broker removed_but_registered': ({ names }) => ({
-    title: 'Brokers are gone, but still registered',
-    effect: `${capitalize(brokers(names.map(Number)))} ${names.length === 1 ? 'is' : 'are'} fenced and unused, but still registered. Kafka can place new replicas there, and refuse an upgrade of metadata.version.`,
-    fix: 'If a broker was removed for good, unregister it. Otherwise start it.',
-  }),
-  'topic canary_weak': ({ topic, replicas, needsAll }) => ({
-    title: "The canary's topic is weaker than it should be",
-    effect: `The canary's topic ${topic} ${needsAll ? 'has too high a min ISR' : `has only ${count(replicas, 'replica')}`}, so its writes do not show how other topics replicate and fail over.`,
-    fix: `While all brokers are up, ${recreateCanary}`,
-  }),
-  'broker canary_only': ({ topic, names }) => ({
-    title: "Brokers hold only the canary's replicas",
-    effect: `Only the canary's topic ${topic} has replicas on ${brokers(names.map(Number))}.`,
-    fix: `To free a broker for its removal, ${recreateCanary}`,
   }),
 }
 

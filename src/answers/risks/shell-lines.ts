@@ -1,4 +1,4 @@
-/** Lays out a command of advice/commands.ts on several lines. A shell runs the lines as it runs the command. */
+/** Lays out a command of wording/commands.ts on several lines. A shell runs the lines as it runs the command. */
 
 /** A separator, or a piece of a quoted word (see `shellWord`), in which a separator is text. */
 const token = /'[^']*'|\\.|; do |; then |; else |; | && /g

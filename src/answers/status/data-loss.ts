@@ -6,7 +6,7 @@ import type {
   UncheckedReason,
   UncleanElection,
 } from '../../model/records/data-loss.ts'
-import { count, list, ranges, records, truncate, thousands } from '../../model/text/text.ts'
+import { count, list, ranges, records, truncate, thousands, timeOfDay } from '../../model/text/text.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 import type { Wording } from '../../wording/sentences.ts'
 
@@ -93,4 +93,13 @@ export function uncheckedText(check: IncompleteCheck): Wording {
   const topics = list(check.topics.map((topic) => truncate(topic, maxTopicLength)))
   const text = `The data loss check for ${topics} ${timeText([check])} was incomplete, because ${cause}. Only the log end offsets were compared.`
   return { text, advice }
+}
+
+export function canaryLossText({ at, records: lost }: { readonly at: number; readonly records: number }): Wording {
+  const time = timeOfDay(new Date(at).toISOString())
+  return {
+    text: `Data loss at ${time} UTC: Kafka no longer has a canary record that it acknowledged with acks=all (${records(lost)} since the exporter started).`,
+    advice:
+      'Other topics may have lost records too. Look for an unclean leader election, or a broker that started with an empty disk.',
+  }
 }

@@ -13,7 +13,7 @@ import { capitalize, fullList, list } from '../../model/text/text.ts'
 import { ownHostAloneText } from '../advice/host-steps.ts'
 import { downBrokerIds } from '../advice/recovery.ts'
 import type { TypedFinding } from './finding.ts'
-import { quorumHas } from './problem-text.ts'
+import { quorumHas } from '../../wording/sentences.ts'
 
 /**
  * The headline's sentences about what is down. `quoted` is the finding whose own sentence opens the headline. The

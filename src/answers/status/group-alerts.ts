@@ -6,7 +6,7 @@ import { truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { severityOf } from '../../engine/tracking/faults/alerts.ts'
 import { verdictOnGroup } from '../../engine/questions/groups/states.ts'
-import { diagnosisLabels } from './group-diagnosis.ts'
+import { diagnosisLabels } from '../../wording/group-diagnosis.ts'
 import type { GroupAlert, GroupAlertsStatus } from './status-json.ts'
 
 const maxGroups = 5

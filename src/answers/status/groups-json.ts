@@ -3,7 +3,7 @@ import type { State } from '../../engine/store.ts'
 import { exceeds } from '../../engine/questions/groups/breaches.ts'
 import { diagnosisTraits, type DiagnosisKind, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
-import { memberOf, memberText } from './group-diagnosis.ts'
+import { memberOf, memberText } from '../../wording/group-diagnosis.ts'
 import { groupListOf, wordingOf, withLabel } from './groups.ts'
 
 export interface GroupJson {

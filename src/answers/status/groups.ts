@@ -4,7 +4,7 @@ import type { State } from '../../engine/store.ts'
 import { groupGaps, judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { diagnosisLabels, diagnosisText, kindText, resetsText } from './group-diagnosis.ts'
+import { diagnosisLabels, diagnosisText, kindText, resetsText } from '../../wording/group-diagnosis.ts'
 import { lagSampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
 // These are re-exported because the web views must not import from the engine.

@@ -2,14 +2,15 @@
  * The advice that replaces a notice's own on a managed service, where the user cannot act on a server. Any other notice
  * keeps its advice.
  */
-import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
+import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
 import { resendAdvice } from './data-loss.ts'
 import { providerAdvice } from '../../wording/sentences.ts'
+import { checkFaults } from '../../checks/all.ts'
 
 const addressAdvice =
   "Use the bootstrap address from the provider's console, and check that DNS, firewalls and private endpoints lead to each broker."
 
-export const managedAdvice: Readonly<Partial<Record<KindWith<{ readonly shows: 'text' }>, string>>> = {
+const managedAdvice: Readonly<Partial<Record<FaultKind, string>>> = {
   records_truncated: `${resendAdvice} Open a support case.`,
   leaders_unprobed: addressAdvice,
   probe_late: providerAdvice,
@@ -25,8 +26,11 @@ export const managedAdvice: Readonly<Partial<Record<KindWith<{ readonly shows: '
   quorum_unwatched: '',
   address_wrong: addressAdvice,
   canary_records_lost: 'Other topics may have lost records too. Open a support case.',
-  canary_waiting: 'If these addresses are out of date, remove them from the configuration.',
-  compaction_stopped: providerAdvice,
   migration_left_over: '',
   stalls_recurring: providerAdvice,
+}
+
+export function managedAdviceOf(kind: FaultKind): string | undefined {
+  const ofCheck = checkFaults.get(kind)
+  return ofCheck?.shows === 'text' ? ofCheck.managedAdvice : managedAdvice[kind]
 }

@@ -1,24 +1,19 @@
 /** The wording of each kind of fault that has no steps. The longer sentences are in the files beside this one. */
-import { unreadLogsTexts } from './unread-logs.ts'
 import { reportedProblems } from '../advice/setup-text.ts'
-import { certificateProblemText, renewalSentences } from '../../wording/certificate-text.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import { capitalize } from '../../model/text/text.ts'
 import { unusableAdvice, unusableReason, unusableTitle } from '../../wording/internal-topic-text.ts'
-import { toolsDuringFault, toolsFor } from '../../wording/commands.ts'
+import { toolsFor } from '../../wording/commands.ts'
 import type { State } from '../../engine/store.ts'
 import { shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
-import { runbookOf, type KindWith } from '../../engine/tracking/faults/kinds.ts'
+import { runbookOf, type KindWith, type OfCore } from '../../engine/tracking/faults/kinds.ts'
 import type { UnprovenQuorum } from '../../engine/tracking/faults/unknowns.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
 import { noAccessText, quorumAddressText } from './addresses.ts'
-import { canaryLossText, canarySetupText, canaryWaitingText, uncoveredTexts } from './canary.ts'
-import { hangingTransactionText, slowLoadTexts, stalledGroupTexts, stalledTransactionsText } from './coordinators.ts'
-import { truncationText, uncheckedText, uncleanElectionText } from './data-loss.ts'
+import { slowLoadTexts, stalledGroupTexts, stalledTransactionsText } from './coordinators.ts'
+import { truncationText, uncheckedText, uncleanElectionText, canaryLossText } from './data-loss.ts'
 import type { TypedFinding } from './finding.ts'
-import { managedAdvice } from './managed-notices.ts'
-import { oversizedText } from './oversized-text.ts'
-import { partitionsIn, quorumHas } from './problem-text.ts'
+import { partitionsIn } from './problem-text.ts'
 import { localLimitText } from './local-limit.ts'
 import { tooLargeText } from './size-limit.ts'
 import * as unknowns from './unknowns.ts'
@@ -28,11 +23,10 @@ import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
 import { exitingVoters } from '../../engine/questions/quorum/exiting-voters.ts'
 import { votersOf } from '../../engine/questions/servers/repeated-errors.ts'
-import { compactionText } from './compaction.ts'
-import { producerIdFloodText } from './producer-ids.ts'
-import { silentTopicText, unmatchedTopicLimitText } from './silent-topics.ts'
 import { recoveredText, recurringStallsText } from './recovered.ts'
-import type { Wording } from '../../wording/sentences.ts'
+import { type Wording, quorumHas } from '../../wording/sentences.ts'
+import { managedAdviceOf } from './managed-notices.ts'
+import { withCheckRows } from '../../checks/all.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
 
@@ -57,7 +51,7 @@ const unprovenQuorumTexts = (faults: Detailed<UnprovenQuorum>, state: State, opt
   detailsOf(faults).map((quorum) => unknowns.unprovenQuorumText(quorum, state, option))
 
 /** The wording for each kind of notice. Within one severity, the findings appear in the order of these entries. */
-const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
+const coreTexts: { readonly [Kind in OfCore<NoticeKind>]: NoticeText<Kind> } = {
   no_access: (faults, state, option) => detailsOf(faults).map((detail) => noAccessText(detail, option, state)),
   records_truncated: (faults, { judgement }) => [truncationText(detailsOf(faults), judgement.brokers.size === 1)],
   unclean_election: (faults) => [uncleanElectionText(detailsOf(faults))],
@@ -82,20 +76,12 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
     ]
   },
   coordinator_loading: slowLoadTexts,
-  transaction_hanging: (faults, state) =>
-    detailsOf(faults).flatMap((blocked) => hangingTransactionText(blocked, toolsDuringFault(state))),
   probe_late: (faults) => faults.map(unknowns.lateProbeText),
   canary_unanswered: (faults) => faults.map(canaryUnansweredText),
   request_unanswered: (faults, state) => faults.map((fault) => unansweredText(fault, state)),
   outage_unresolved: each(unknowns.unresolvedOutageText),
   starting: each(unknowns.startingText),
-  access_revoked: each(() => ({
-    text: 'The exporter has lost an ACL on the cluster, so may-stop can no longer make all its checks.',
-    advice:
-      'Check that the change has not locked out brokers or clients, too. If it was intended, restart the exporter.',
-  })),
   over_limit: each(unknowns.overLimitText),
-  groups_unlisted: each(oversizedText),
   leaders_unprobed: (_, state, option) => unknowns.leadersUnprobedTexts(state, option),
   brokers_unsettled: (faults) => faults.map(unknowns.undecidedBrokersText),
   follower_unconfirmed: (faults) => faults.map(unknowns.unconfirmedFollowersText),
@@ -104,9 +90,6 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   stalls_unwatched: each(unknowns.stallsUnwatchedText),
   writes_unproven: (faults, state) => faults.map((fault) => unknowns.writesUnprovenText(fault, state)),
   too_large: each(tooLargeText),
-  unneeded_quorum_lost: each((kind) => ({
-    text: `${quorumHas[kind]} no quorum. Kafka does not need it for failover.`,
-  })),
   migration_left_over: (_, state) => [
     { text: migrationSentence('leftover_znode', state), advice: deleteLeftover(state) },
   ],
@@ -139,11 +122,6 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
     })),
   quorum_address_wrong: each(quorumAddressText),
   canary_records_lost: each(canaryLossText),
-  canary_not_working: (faults, state) =>
-    detailsOf(faults).map((setup) => canarySetupText(setup, toolsDuringFault(state), state.judgement.service)),
-  logs_unread: (faults) => unreadLogsTexts(detailsOf(faults)),
-  canary_waiting: each(canaryWaitingText),
-  canary_uncovered: (faults, state) => uncoveredTexts(detailsOf(faults), toolsDuringFault(state)),
   never_writable: (_, state) => {
     const { text, count } = partitionsIn(state, states.underMinIsr)
     const never = `${capitalize(text)} never accept${count === 1 ? 's' : ''} writes with acks=all`
@@ -152,21 +130,17 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   },
   probably_under_min_isr: each(unknowns.probablyUnderMinIsrText),
   min_isr_unread: each(unknowns.minIsrUnreadText),
-  certificate_expiring: (faults, { judgement }) => [
-    {
-      text: certificateProblemText(detailsOf(faults)),
-      advice: renewalSentences(detailsOf(faults), judgement.service.isManaged).join(' '),
-    },
-  ],
-  producer_id_flood: each(producerIdFloodText),
-  compaction_stopped: (faults) => compactionText(detailsOf(faults)),
-  topic_silent: (faults) => [silentTopicText(detailsOf(faults))],
-  topic_limit_unmatched: each(unmatchedTopicLimitText),
   min_isr_restored: each(unknowns.minIsrRestoredText),
   stalls_recurring: (faults, state) =>
     detailsOf(faults).flatMap((stalls) => (stalls === undefined ? [] : [recurringStallsText(stalls, state)])),
   recovered: each(recoveredText),
 }
+
+const noticeTexts = withCheckRows<NoticeText<never>>(
+  coreTexts,
+  { order: 'finding', usual: 'min_isr_restored' },
+  (row) => (row.shows === 'text' ? (faults, state) => row.text(detailsOf(faults), state) : undefined),
+) as { readonly [Kind in NoticeKind]: NoticeText<Kind> }
 
 /** Within one severity, these come before the faults that have steps. */
 export const leadingKinds: readonly NoticeKind[] = [
@@ -203,6 +177,6 @@ function wordingsOf<Kind extends NoticeKind>(
   option: OptionName,
 ): readonly Wording[] {
   const wordings = noticeTexts[kind](faults, state, option)
-  const advice = state.judgement.service.isManaged ? managedAdvice[kind] : undefined
+  const advice = state.judgement.service.isManaged ? managedAdviceOf(kind) : undefined
   return advice === undefined ? wordings : wordings.map((wording) => ({ ...wording, advice }))
 }

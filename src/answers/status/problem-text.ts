@@ -2,8 +2,6 @@
 import { runningLeaders, soonUnderMinIsr } from '../../engine/questions/what-if/pending-failover.ts'
 import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
 import { obstaclesOf } from '../advice/cautions.ts'
-import { certificateProblemText } from '../../wording/certificate-text.ts'
-import { rejectedCertificates } from '../../engine/questions/servers/certificates.ts'
 import { offlinePartitions } from '../../engine/questions/data-loss/offline-partitions.ts'
 import { cautionsOfProblem } from '../advice/next-steps.ts'
 import type { Problem, ProblemKind } from '../advice/problem.ts'
@@ -13,15 +11,14 @@ import { degradedAdvice, maxNamedFaults } from '../advice/replication-faults.ts'
 import { canaryFailures } from '../../engine/questions/partitions/stalled-writes.ts'
 import { sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { sessionAliveClause } from '../advice/failover-text.ts'
-import { textOf, providerAdvice } from '../../wording/sentences.ts'
+import { textOf, providerAdvice, quorumHas } from '../../wording/sentences.ts'
 import { exitingVotersText } from '../advice/exiting-voter-steps.ts'
 import { adviceOf, runningText } from '../advice/step-text.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import { serversIn, serverListText } from '../../model/records/turns.ts'
 import { brokers, count, list, records, capitalize, truncate } from '../../model/text/text.ts'
-import { fillingText } from '../advice/room-text.ts'
 import { faultsOf, severityAbout, shownFaults } from '../../engine/tracking/faults/faults.ts'
-import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
+import { runbookOf, type OfCore } from '../../engine/tracking/faults/kinds.ts'
 import { restartingPodsOf } from './restarting-pods.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
@@ -54,16 +51,18 @@ import { withQuote } from '../advice/repeated-error-text.ts'
 import { absentVotersOf } from '../../engine/questions/servers/repeated-errors.ts'
 import { unstableClause } from '../advice/unstable-steps.ts'
 import { idsOf, type Step } from '../../wording/step.ts'
+import { checkFaults } from '../../checks/all.ts'
+import type { ProblemSentences } from '../../checks/check.ts'
 
 /** Only if `serves` is true may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
   const { kind, steps } = problem
-  const { advice, text, figures = [], ...wording } = problemTexts[kind](situation, { ...problem, serves, option })
+  const { advice, text, figures = [], ...wording } = wordingOf(situation, { ...problem, serves, option })
   const [claim = '', ...causes] = [text].flat()
   const finding = {
     kind,
     problem,
-    severity: severityAbout(situation, kind, problem.brokers),
+    severity: problem.fault?.severity ?? severityAbout(situation, kind, problem.brokers),
     runbook: runbookOf(kind),
     text: textOf([claim, ...causes, ...figures]),
     parts: { claim, causes, figures },
@@ -83,28 +82,23 @@ export function findingOf(situation: Situation, problem: Problem, serves: boolea
  * The wording of one problem. Unless it sets `advice` and `runbook`, the advice is the problem's steps, and the runbook
  * section comes from the table of faults.
  */
-interface ProblemWording extends Partial<Pick<Finding, 'advice' | 'runbook'>> {
-  /** The sentence that states the problem, followed by the sentences about its causes. */
-  readonly text: string | readonly string[]
-  readonly figures?: readonly string[]
-}
+type ProblemWording = ProblemSentences & Partial<Pick<Finding, 'advice' | 'runbook'>>
 
 type ProblemText = (
   situation: Situation,
   problem: Problem & { readonly serves: boolean; readonly option: OptionName },
 ) => ProblemWording
 
-export const quorumHas = { zookeeper: 'ZooKeeper has', kraft: "Kafka's controllers have" } as const
+const wordingOf: ProblemText = (situation, problem) => {
+  const row = checkFaults.get(problem.kind)
+  return row?.shows === 'steps'
+    ? row.problem(problem.fault?.detail, situation, problem.serves)
+    : problemTexts[problem.kind as OfCore<ProblemKind>](situation, problem)
+}
 
 const offlineLogDir: ProblemText = (_, { disk }) => ({
   text: disk === undefined ? '' : `${capitalize(offlineDirClause(disk))}.`,
 })
-
-const fillingDisk: ProblemText = (situation, { disk, serves }) => {
-  if (disk === undefined) return { text: '' }
-  const { clause, causes, figures } = fillingText(situation, disk)
-  return { text: [serves ? `Serving, but ${clause}.` : `${capitalize(clause)}.`, ...causes], figures }
-}
 
 const ofMigration: ProblemText = (situation, { migration }) => ({
   text: migration === undefined ? '' : migrationSentence(migration, situation),
@@ -118,8 +112,7 @@ const ofUnstable: ProblemText = (situation, { unstable, serves }) => {
   }
 }
 
-const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
-  certificate_expired: (situation) => ({ text: certificateProblemText(rejectedCertificates(situation)) }),
+const problemTexts: Readonly<Record<OfCore<ProblemKind>, ProblemText>> = {
   cluster_unreachable: (situation, { brokers: ids, steps, option }) => {
     const alive = ids.filter((id) => sessionStateOf(situation, id).sessionAlive)
     if (alive.length > 0) {
@@ -285,8 +278,6 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   }),
   log_dir_offline: offlineLogDir,
   replicas_offline: offlineLogDir,
-  disk_almost_full: fillingDisk,
-  disk_filling: fillingDisk,
   catching_up: (situation, { steps, serves }) => {
     if (steps.length === 0) {
       const text = degraded(situation, serves, `${underReplicatedClause(situation)}.`)

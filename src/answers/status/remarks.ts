@@ -11,10 +11,7 @@ import {
 } from '../../engine/questions/risks/details.ts'
 import { worstFailures } from '../../engine/questions/what-if/worst-failures.ts'
 import type { TypedFinding } from './finding.ts'
-import { imbalanceNoteOf } from '../risks/leader-imbalance.ts'
 import { toolsFor } from '../../wording/commands.ts'
-import { leftoversOf } from '../risks/leftovers.ts'
-import { areRegistrationsHidden } from '../../engine/questions/risks/leftovers.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 import { missingStartText } from '../advice/lifecycle-text.ts'
 import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
@@ -26,8 +23,10 @@ import { maintainedServers } from '../../engine/tracking/turn-phases.ts'
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { oversizedResponses } from '../../engine/questions/oversized-responses.ts'
 import { emptyBrokersText, mixedVersionsText, reassignmentOf, unfinalizedOf } from './operations.ts'
-import { oversizedText } from './oversized-text.ts'
+import { oversizedText } from '../../wording/oversized-text.ts'
 import { requestQuotaText } from './request-quota.ts'
+import { areRegistrationsHidden } from '../../engine/questions/brokers/presence.ts'
+import { risksOfChecks } from '../../engine/tracking/risks/risks.ts'
 
 export function remarksOf(state: State): readonly TypedFinding[] {
   const all = [
@@ -36,9 +35,8 @@ export function remarksOf(state: State): readonly TypedFinding[] {
     requestQuota,
     oversizedNotes,
     operations,
-    unbalancedLeaders,
     decommissioned,
-    leftovers,
+    riskNotes,
     canaryDefaults,
     strictTopicNotes,
     differingMinIsrNotes,
@@ -99,7 +97,7 @@ function requestQuota(state: State): readonly TypedFinding[] {
   return [note(text, advice)]
 }
 
-/** A list of groups that is too large is no note, but the fault `groups_unlisted`. */
+/** A list of groups that is too large is no note, because a check reports it as a fault. */
 function oversizedNotes(state: State): readonly TypedFinding[] {
   return oversizedResponses(state)
     .filter(({ lists }) => lists === 'producers')
@@ -117,12 +115,6 @@ function operations(state: State): readonly TypedFinding[] {
   return all.flatMap((found) => (found === undefined ? [] : note(found.text, found.advice)))
 }
 
-function unbalancedLeaders(state: State): readonly TypedFinding[] {
-  const found = imbalanceNoteOf(state)
-  if (found === undefined) return []
-  return [note(found.text, found.command === undefined ? found.advice : `${found.advice} ${code(found.command)}.`)]
-}
-
 function decommissioned(state: State): readonly TypedFinding[] {
   const ids = state.judgement.registrations.retired
   if (ids.length === 0) return []
@@ -132,10 +124,10 @@ function decommissioned(state: State): readonly TypedFinding[] {
   return [note(`${capitalize(brokers(ids))} ${ids.length === 1 ? 'is' : 'are'} gone, with no partitions left.`, advice)]
 }
 
-function leftovers(state: State): readonly TypedFinding[] {
-  return leftoversOf(state, toolsFor(state)).map(({ effect, fix, commands }) =>
-    note(effect, `${fix} Command: ${code(commands.join('; '))}.`),
-  )
+function riskNotes(state: State): readonly TypedFinding[] {
+  return risksOfChecks(state, (row) => 'note' in row)
+    .flatMap(({ row, detail }) => row.note?.(detail, toolsFor(state)) ?? [])
+    .map(({ text, advice }) => note(text, advice))
 }
 
 function canaryDefaults(state: State): readonly TypedFinding[] {

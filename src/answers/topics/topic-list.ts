@@ -1,7 +1,7 @@
 /** Lists the topics, the affected ones first. */
 import { areLeadersCurrent, partitionStates } from '../../engine/questions/topics/access.ts'
 import { knownTopics, replicaBrokers, topicBytes } from '../../engine/questions/topics/details.ts'
-import { risksOf } from '../../engine/questions/risks/risks.ts'
+import { risksOf } from '../../engine/tracking/risks/risks.ts'
 import type { State } from '../../engine/store.ts'
 import { isCanary } from '../../engine/subjects/partitions/table.ts'
 import { produceRate } from '../../engine/tracking/ledger/produce-rate.ts'

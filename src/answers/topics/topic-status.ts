@@ -16,23 +16,23 @@ import {
   topicNamed,
   topicSettings,
 } from '../../engine/questions/topics/details.ts'
-import { silenceOf } from '../../engine/questions/topics/silence.ts'
 import type { State } from '../../engine/store.ts'
 import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
-import type { FaultSubject } from '../../engine/tracking/faults/fault.ts'
 import { judgeTopic } from '../../engine/tracking/topic-verdicts.ts'
 import type { Topic } from '../../model/facts/topology.ts'
 import { listOf } from '../../model/helpers/int-lists.ts'
 import { pageOf } from '../../model/helpers/paging.ts'
 import { truncate } from '../../model/text/text.ts'
 import { forecastStatusesOf } from '../risks/forecasts.ts'
-import { risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
+import { risksOf, type Risk } from '../../engine/tracking/risks/risks.ts'
 import { riskText } from '../risks/risk-text.ts'
-import { diagnosisLabels } from '../status/group-diagnosis.ts'
+import { diagnosisLabels } from '../../wording/group-diagnosis.ts'
 import { groupListOf } from '../status/groups.ts'
 import { nearestNames } from './names.ts'
 import type { PartitionStatus, TopicStatus, UnknownTopic } from './topic-json.ts'
 import { topicGaps, topicSummaryOf, type WantsTopic } from './topic-list.ts'
+import type { FaultSubject } from '../../engine/records/faults.ts'
+import { topicFieldsOf } from '../../checks/all.ts'
 
 export interface TopicRequest {
   readonly name: string
@@ -57,23 +57,13 @@ export function topicStatusOf(state: State, request: TopicRequest): TopicStatus 
   return {
     ...topicSummaryOf(state, verdict),
     ...settings,
-    ...silenceFields(state, name),
+    ...topicFieldsOf(state, name),
     notChecked: verdict.writes.answer === 'yes' ? notChecked(state, settings.minIsr) : [],
     isMetadataCurrent: areLeadersCurrent(state),
     partitions: rows.items.map((row) => partitionStatusOf(state, table, row)),
     morePartitions: rows.total - rows.end,
     ...groupsOf(state, request),
     ...risksOfTopic(state, table, topic),
-  }
-}
-
-function silenceFields(state: State, name: string) {
-  const { lastRecordAt, silentMs, limit, isOverLimit } = silenceOf(state, name) ?? {}
-  return {
-    lastRecordAt: lastRecordAt === undefined ? undefined : new Date(lastRecordAt).toISOString(),
-    silenceSeconds: silentMs && Math.floor(silentMs / 1_000),
-    maxSilenceSeconds: limit && limit.maxSilenceMs / 1_000,
-    isSilentTooLong: isOverLimit,
   }
 }
 

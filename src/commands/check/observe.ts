@@ -20,8 +20,6 @@ import { longestResponseMs } from '../../engine/questions/brokers/response-times
 import { awaitsSlowProbe, isHangUnconfirmed } from '../../engine/questions/late-responses.ts'
 import { zookeeperOfBrokers } from '../../engine/questions/quorum/unlisted.ts'
 import { probeFailureIfRunning } from '../../engine/subjects/brokers/brokers.ts'
-import { unmatchedTopicLimitText } from '../../answers/status/silent-topics.ts'
-import { unmatchedTopicLimits } from '../../engine/questions/topics/silence.ts'
 import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
 import {
   areBrokersProbed,
@@ -37,6 +35,7 @@ import {
 import { isMisleading, mayBlockBroker, usesZookeeper, type FoundZookeeper } from './find-zookeeper.ts'
 import { Paces } from './paces.ts'
 import type { RequestSubject } from '../../model/facts/unanswered.ts'
+import { configMistakesOf } from '../../checks/all.ts'
 
 const stepMs = 100
 const retryGrowth = 1.1
@@ -252,8 +251,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     const missing = lateFacts(state, { baseline, mayReadTopicConfigs: !hasSparedBrokers })
     const refused = isDone ? missing.filter((name) => isRefusing(state, name)) : []
     const prefix = given.name === undefined ? '' : `clusters.${given.name}: `
-    const unmatchedTopics = unmatchedTopicLimits(state)
-    if (unmatchedTopics.length > 0) warn(prefix + unmatchedTopicLimitText(unmatchedTopics).text)
+    for (const { text } of configMistakesOf(state)) warn(prefix + text)
     if (given.sources.groups && given.groups.limits.entries.length > 0) {
       // The groups are read after the verdict, so that they can neither change it nor delay the report of an outage.
       const mayRead = isDone && state.judgement.reachable === true && headlineOf(state).level !== 'critical'

@@ -1,7 +1,7 @@
 /** Breaks sentences and shell commands into lines of a given width. A word is never split. */
 
 /**
- * Matches a command in backticks, as `code` in advice/sentences.ts writes it. Only known commands match, because a
+ * Matches a command in backticks, as `code` in wording/sentences.ts writes it. Only known commands match, because a
  * consumer group's name can have backticks too.
  */
 const commandInText = /`((?=[^`]*kafka-[\w-]+\.sh |--zookeeper\.server=)[^`]+)`[.,]?/g

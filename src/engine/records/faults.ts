@@ -76,3 +76,6 @@ export interface ConditionState {
   /** For `writes_stalled`: the recent periods in which the condition held, including the current one. */
   readonly periods?: readonly Episode[]
 }
+
+/** What distinguishes the faults of one kind. These are the labels of their alerts and series. */
+export type FaultSubject = Readonly<Record<string, string>>

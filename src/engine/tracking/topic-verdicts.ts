@@ -15,6 +15,7 @@ import type { Row } from './faults/fault.ts'
 import { shownFaults, type ShownFault } from './faults/faults.ts'
 import { allKinds, faultKinds, type KindWith } from './faults/kinds.ts'
 import { maintainedServers } from './turn-phases.ts'
+import { checkFaults } from '../../checks/all.ts'
 
 /** The levels of a topic, the most severe first. */
 export const topicLevels = ['critical', 'warning', 'unknown', 'ok'] as const
@@ -76,13 +77,15 @@ function isOfTopic(fault: ShownFault): fault is TopicFault {
   return faultKinds[fault.kind].shows === 'text' && 'topic' in fault.subject && !('consumergroup' in fault.subject)
 }
 
-const isHanging = (fault: ShownFault): fault is ShownFault<'transaction_hanging'> =>
-  fault.kind === 'transaction_hanging'
+function noticeOf({ kind }: ShownFault) {
+  const row = checkFaults.get(kind)
+  return row?.shows === 'text' ? row : undefined
+}
 
 /** The fault once for each topic that it is about, with that topic in its subject. */
 function perTopic(fault: ShownFault): readonly ShownFault[] {
-  if (!isHanging(fault)) return [{ ...fault, subject: fault.forecast?.subject ?? fault.subject }]
-  const byTopic = Map.groupBy(fault.detail, ({ topic }) => topic)
+  const byTopic = noticeOf(fault)?.byTopic?.(fault.detail)
+  if (byTopic === undefined) return [{ ...fault, subject: fault.forecast?.subject ?? fault.subject }]
   const parts = [...byTopic].map(([topic, detail]) => ({ ...fault, subject: { topic }, detail }))
   // The type of a fault of any kind has no detail.
   return parts as readonly Omit<ShownFault, 'detail'>[] as readonly ShownFault[]
@@ -127,9 +130,8 @@ export function judgeTopic(situation: Watched, topic: Topic): TopicVerdict {
   const troubledBrokers = troubles.brokers.filter((id) => ownBrokers?.includes(id))
   const tolerance = (): Tolerance => toleranceOf(situation, topic, access, troubledBrokers)
   const { hasClusterFault, areTransactionsStalled } = troubles
-  // During an outage of the topic, its producers are not the first thing to check.
   const ownFaults = (troubles.byTopic.get(topic.name) ?? []).filter(
-    ({ kind }) => kind !== 'topic_silent' || !hasOutage(access),
+    (fault) => noticeOf(fault)?.yieldsToTopicOutage !== true || !hasOutage(access),
   )
   const stalledGroups = troubles.stalledGroups.get(topic.name) ?? 0
   // If the cluster has redundancy left, so has each of its topics.

@@ -12,7 +12,6 @@ import { compareTopology } from '../subjects/partitions/topology.ts'
 import { nextEligible } from '../subjects/partitions/elr.ts'
 import { nextCopySamples } from '../subjects/partitions/copy-progress.ts'
 import { nextLags } from '../subjects/partitions/replica-lag.ts'
-import { nextGranted } from '../subjects/brokers/access.ts'
 import { nextHandovers } from '../subjects/brokers/handovers.ts'
 import { nextSessions } from '../subjects/brokers/sessions.ts'
 import { nextDisks } from '../subjects/brokers/disks.ts'
@@ -20,9 +19,6 @@ import { nextUncleanTopics } from '../subjects/data-loss/unclean-topics.ts'
 import { nextLeaderEnds } from '../subjects/data-loss/leader-ends.ts'
 import { nextMigration } from '../subjects/migration/memory.ts'
 import { nextControllerChanges } from '../subjects/quorum/controller.ts'
-import { nextCompaction } from '../subjects/compaction/compaction.ts'
-import { nextProducerIds } from '../subjects/producer-ids.ts'
-import { nextActivity } from '../subjects/topics/activity.ts'
 import type { History } from '../history.ts'
 import { beginUpdate } from './begin.ts'
 import {
@@ -42,9 +38,12 @@ import {
   updateChangeTimes,
 } from './steps.ts'
 import { nextServerLogs } from '../subjects/server-lifecycle/server-logs.ts'
+import { nextMemories, type Memory } from '../memories.ts'
 
 interface Settings extends ServiceSettings {
   readonly brokerRetentionMs: number
+  /** The memories of the checks, which are updated last. */
+  readonly memories: readonly Memory[]
 }
 
 interface ViewAndHistory {
@@ -114,78 +113,74 @@ function applyOnce(
   const { knownBrokers, brokers } = brokerUpdate
   const { quorums, controller } = quorumUpdate
   const logs = view.logs?.value ?? before.logs
+  const after: History = {
+    startedAt: before.startedAt,
+    recognition: update.recognition,
+    uncleanTopics: nextUncleanTopics(before.uncleanTopics, view.configs?.value, topology?.partitions.layout),
+    liveness: brokerUpdate.liveness,
+    topology,
+    topologyAt: update.topologyAt,
+    brokers,
+    brokerStates: brokerUpdate.brokerStates,
+    runningUnreachable: brokerUpdate.runningUnreachable,
+    undecidedBrokers: brokerUpdate.undecidedBrokers,
+    slowPeriods: updateSlowPeriods(update, brokerUpdate, partitions),
+    addresses: brokerUpdate.addresses,
+    racks: brokerUpdate.racks,
+    quorums,
+    controller,
+    migration: nextMigration(before.migration, view, arrived, now.mono),
+    failsOver: quorumUpdate.failsOver,
+    quorumLostAt: quorumUpdate.quorumLostAt,
+    controllerChanges: nextControllerChanges(before.controllerChanges, controller, update.isOtherCluster, now.mono),
+    elections: quorumUpdate.elections,
+    deregistrations,
+    handovers: nextHandovers(before.handovers, topology?.partitions, now.mono),
+    partitions,
+    leaderEnds: nextLeaderEnds(
+      before.leaderEnds,
+      before.partitions?.memory,
+      partitions?.memory,
+      rowsBefore,
+      view,
+      arrived,
+    ),
+    epochHistory,
+    dataLoss,
+    movements,
+    eligible: nextEligible(before.eligible, view.elr, arrived),
+    disagreements,
+    znodeDisagreements,
+    sessions: nextSessions(before.sessions, arrived, { view, brokers, brokersBefore: before.brokers, now }),
+    registrations: updateRegistrations(update, brokerUpdate, quorumUpdate),
+    disks: nextDisks(before.disks, view),
+    exitCauses: new Map([...before.exitCauses].filter(([id]) => brokers.get(id)?.state !== 'up')),
+    lags: nextLags(before.lags, view, arrived),
+    copySamples: nextCopySamples(before.copySamples, view, arrived),
+    degradation,
+    stalls: writeUpdate.stalls,
+    unresponsiveFollowers: writeUpdate.unresponsiveFollowers,
+    commitProofs: writeUpdate.commitProofs,
+    canary: writeUpdate.canary,
+    memories: before.memories,
+    logs,
+    serverLogs:
+      logs?.newest === before.logs?.newest
+        ? before.serverLogs
+        : nextServerLogs(before.serverLogs, logs?.newest ?? [], now, before.startedAt),
+    lives: before.lives,
+    episodes: before.episodes,
+    groups: groups?.value ?? before.groups,
+    groupUsages,
+    stalledGroups,
+    heldOffsets,
+    heldGroups,
+    changedAt: updateChangeTimes(update, brokerUpdate, quorums),
+    ...quorumUpdate.coordination,
+  }
+  const memories = nextMemories(settings.memories, { arrived, now, view, before, after })
   return {
     view: { ...view, groups, knownBrokers, lastTopology: topology, epochQueries: epochHistory?.queries },
-    history: {
-      startedAt: before.startedAt,
-      recognition: update.recognition,
-      granted: nextGranted(before.granted, view),
-      uncleanTopics: nextUncleanTopics(before.uncleanTopics, view.configs?.value, topology?.partitions.layout),
-      liveness: brokerUpdate.liveness,
-      topology,
-      topologyAt: update.topologyAt,
-      brokers,
-      brokerStates: brokerUpdate.brokerStates,
-      runningUnreachable: brokerUpdate.runningUnreachable,
-      undecidedBrokers: brokerUpdate.undecidedBrokers,
-      slowPeriods: updateSlowPeriods(update, brokerUpdate, partitions),
-      addresses: brokerUpdate.addresses,
-      racks: brokerUpdate.racks,
-      quorums,
-      controller,
-      migration: nextMigration(before.migration, view, arrived, now.mono),
-      failsOver: quorumUpdate.failsOver,
-      quorumLostAt: quorumUpdate.quorumLostAt,
-      controllerChanges: nextControllerChanges(before.controllerChanges, controller, update.isOtherCluster, now.mono),
-      elections: quorumUpdate.elections,
-      deregistrations,
-      handovers: nextHandovers(before.handovers, topology?.partitions, now.mono),
-      partitions,
-      leaderEnds: nextLeaderEnds(
-        before.leaderEnds,
-        before.partitions?.memory,
-        partitions?.memory,
-        rowsBefore,
-        view,
-        arrived,
-      ),
-      epochHistory,
-      dataLoss,
-      movements,
-      eligible: nextEligible(before.eligible, view.elr, arrived),
-      disagreements,
-      znodeDisagreements,
-      sessions: nextSessions(before.sessions, arrived, { view, brokers, brokersBefore: before.brokers, now }),
-      registrations: updateRegistrations(update, brokerUpdate, quorumUpdate),
-      disks: nextDisks(before.disks, view),
-      exitCauses: new Map([...before.exitCauses].filter(([id]) => brokers.get(id)?.state !== 'up')),
-      lags: nextLags(before.lags, view, arrived),
-      copySamples: nextCopySamples(before.copySamples, view, arrived),
-      degradation,
-      stalls: writeUpdate.stalls,
-      unresponsiveFollowers: writeUpdate.unresponsiveFollowers,
-      commitProofs: writeUpdate.commitProofs,
-      canary: writeUpdate.canary,
-      compaction: nextCompaction(before.compaction, view, before.lives, arrived, now.mono),
-      producerIds: nextProducerIds(before.producerIds, view, [before.brokerStates, brokerUpdate.brokerStates], now),
-      topicActivity:
-        arrived === 'offsets' && view.offsets !== undefined
-          ? nextActivity(before.topicActivity, view.offsets, view.timestamps, partitions?.health.value, now)
-          : before.topicActivity,
-      logs,
-      serverLogs:
-        logs?.newest === before.logs?.newest
-          ? before.serverLogs
-          : nextServerLogs(before.serverLogs, logs?.newest ?? [], now, before.startedAt),
-      lives: before.lives,
-      episodes: before.episodes,
-      groups: groups?.value ?? before.groups,
-      groupUsages,
-      stalledGroups,
-      heldOffsets,
-      heldGroups,
-      changedAt: updateChangeTimes(update, brokerUpdate, quorums),
-      ...quorumUpdate.coordination,
-    },
+    history: memories === after.memories ? after : { ...after, memories },
   }
 }

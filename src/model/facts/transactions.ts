@@ -43,3 +43,10 @@ export interface Transactions {
   /** The leader of a previously blocked partition has not responded, so `blocked` may lack that partition. */
   readonly hasUnread?: boolean
 }
+
+/** The labels of a series about a blocked partition. Unknown ids are empty. */
+export const blockedLabelNames = ['topic', 'partition', 'producer_id', 'transactional_id'] as const
+
+export function blockedLabelsOf({ topic, partition, producerId, transactionalId = '' }: BlockedPartition) {
+  return { topic, partition, producer_id: producerId ?? '', transactional_id: transactionalId }
+}

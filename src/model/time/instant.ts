@@ -76,3 +76,5 @@ export function parseDuration(text: string): number | undefined {
   }
   return Math.round(total)
 }
+
+export const secondsUntil = (at: number, now: number): number => Math.max(0, Math.round((at - now) / 1_000))

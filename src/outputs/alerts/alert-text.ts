@@ -11,19 +11,24 @@ import { headlineOf } from '../../answers/status/findings.ts'
 import { unansweredMetadataAdvice } from '../../answers/status/unanswered.ts'
 import { isMetadataUnanswered } from '../../engine/questions/pending-metadata.ts'
 import { findingsOfFaults, leadingKinds, trailingKinds } from '../../answers/status/notice-text.ts'
-import { silentTopicAdvice } from '../../answers/status/silent-topics.ts'
 import { findingOf } from '../../answers/status/problem-text.ts'
 import { topicsWithLostCopies } from '../../engine/questions/data-loss/lost-copies.ts'
-import { alertRules, type AlertName, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
+import {
+  alertRules,
+  type AlertName,
+  type AlertSubject,
+  type AlertingKind,
+} from '../../engine/tracking/faults/alerts.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
-import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
+import { runbookOf, type FaultKinds, type OfCore } from '../../engine/tracking/faults/kinds.ts'
 import { withExtent } from './extent-text.ts'
-import { groupTextOf, hazardAdvice } from './group-text.ts'
 import { withEachCautionOnce } from '../../answers/advice/shared-cautions.ts'
 import { cautionsOfAlert, cautionsOfAlerts } from '../../answers/advice/alert-cautions.ts'
 import { cautionsBeside, hasClusterAdvice } from '../../answers/advice/full-advice.ts'
-import { textOf, type Caution, providerAdvice, type Wording } from '../../wording/sentences.ts'
+import { textOf, type Caution, providerAdvice, type Wording, onStatusPage } from '../../wording/sentences.ts'
 import { idsOf } from '../../wording/step.ts'
+import { checkAlerts } from '../../checks/all.ts'
+import type { AlertWords } from '../../checks/check.ts'
 
 export interface AlertText {
   /** The problem, complete on its own. */
@@ -31,28 +36,15 @@ export interface AlertText {
   readonly advice: string
 }
 
-interface Row {
-  /** Completes "The exporter fires this when", in the rules' comments. */
-  readonly when: string
-  /** Returns the problem as a noun phrase. The arguments are the alert's label values, as words. */
-  readonly title: (...subject: string[]) => string
+interface Row extends Pick<AlertWords, 'when' | 'title' | 'otherwise' | 'text'> {
   /** The cluster's next steps do not fix this problem. */
   readonly standsAlone?: true
-  /**
-   * The fallback advice. It is used if the cluster has no next step, or if an alert with `standsAlone` has no finding.
-   */
-  readonly otherwise?: string
 }
 
-const onStatusPage = "The exporter's status page shows the cause and the fix."
 const saveRecords =
   'If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).'
 
-const rows: Readonly<Record<AlertName, Row>> = {
-  KafkaCertificateExpired: {
-    when: 'a server presents a certificate that has expired or is not valid yet',
-    title: () => 'invalid TLS certificate',
-  },
+const coreRows: Readonly<Record<FaultKinds[OfCore<AlertingKind>]['alert']['name'], Row>> = {
   KafkaHaClusterUnreachable: {
     when: 'no broker responds',
     title: () => 'unreachable cluster',
@@ -136,14 +128,6 @@ const rows: Readonly<Record<AlertName, Row>> = {
     when: 'a broker reports a log directory as offline',
     title: (broker, path) => `offline log directory ${path} on ${broker}`,
   },
-  KafkaDiskAlmostFull: {
-    when: 'a volume will fill within 15 minutes, or within an hour and is unusually full, by its growth in the last 10 minutes',
-    title: (broker, path) => `almost full disk for ${path} on ${broker}`,
-  },
-  KafkaDiskFullSoon: {
-    when: 'a volume will fill within a day, or its free space is below both 1 GiB and 5 %',
-    title: (broker, path) => `low disk space for ${path} on ${broker}`,
-  },
   KafkaBrokerCrashLooping: {
     when: 'a broker has failed three times, each time within 10 minutes of its return',
     title: (broker) => `repeated failures of ${broker}`,
@@ -200,85 +184,20 @@ const rows: Readonly<Record<AlertName, Row>> = {
     standsAlone: true,
     otherwise: onStatusPage,
   },
-  KafkaCertificateExpiresSoon: {
-    when: 'a certificate is near its expiry, at most 21 days before it',
-    title: () => 'overdue renewal of a TLS certificate',
-    standsAlone: true,
-    otherwise: "The exporter's status page says which certificates to renew.",
-  },
-  KafkaTransactionHanging: {
-    when: 'a partition has an open transaction that its coordinator will not end',
-    title: () => 'hanging transaction',
-    standsAlone: true,
-    otherwise: 'An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.',
-  },
-  KafkaCompactionStopped: {
-    when: 'the log cleaner has marked a partition uncleanable or died, or a growing replica has been far larger than its peers for an hour',
-    title: () => 'stopped compaction',
-    standsAlone: true,
-    otherwise: "Search the brokers' logs for errors of kafka-log-cleaner-thread.",
-  },
-  KafkaProducerIdFlood: {
-    when: 'clients have taken about 20 producer ids a second or more for at least 9 minutes',
-    title: () => 'flood of producer ids',
-    standsAlone: true,
-    otherwise: 'Find the application that creates a producer for each record or request.',
-  },
-  KafkaTopicSilent: {
-    when: 'a topic has received no record for longer than its max-silence in topic.limits',
-    title: (topic) => `no new records in ${topic}`,
-    standsAlone: true,
-    otherwise: silentTopicAdvice,
-  },
-  KafkaConsumerGroupBehind: {
-    when: "a group's lag is over --group.max-lag (2 hours), or over its limit in group.limits",
-    title: (group) => `high lag of ${group}`,
-    standsAlone: true,
-    otherwise: "The group's page shows its diagnosis.",
-  },
-  KafkaRecordsLost: {
-    when: 'Kafka has deleted records that a group has not read, or its consumers have jumped past unread records',
-    title: (group) => `possible loss of unread records of ${group}`,
-    standsAlone: true,
-    otherwise: 'Check what deleted the records, and why the group had not read them.',
-  },
-  KafkaRecordsAboutToBeLost: {
-    when: 'a group is over 2 hours behind, and has yet to read over 80 % of a partition',
-    title: (group) => `lag of ${group} close to the retention`,
-    standsAlone: true,
-    otherwise: hazardAdvice.near_retention,
-  },
-  KafkaCommitsBeyondEnd: {
-    when: "a group's committed offset is higher than the log end offset",
-    title: (group, topic) => `offsets of ${group} beyond the end of ${topic}`,
-    standsAlone: true,
-    otherwise: hazardAdvice.beyond_end,
-  },
-  KafkaPartitionNeverCommitted: {
-    when: 'records have waited for at least an hour in a partition without a commit, while the group commits in others',
-    title: (group, topic) => `partitions of ${topic} without a commit of ${group}`,
-    standsAlone: true,
-    otherwise: hazardAdvice.never_committed,
-  },
   KafkaHaBlind: {
     when: 'brokers respond, but the exporter cannot read their state',
     title: () => 'unreadable cluster state',
     standsAlone: true,
     otherwise: "Check the exporter's log.",
   },
-  KafkaHaCanaryNotWorking: {
-    when: 'the canary cannot write because of its set-up',
-    title: () => 'faulty canary setup',
-    standsAlone: true,
-    otherwise: onStatusPage,
-  },
-  KafkaHaRemoteLogsNotRead: {
-    when: 'a server responds, and its logs on another host have been unreadable for a minute',
-    title: (address) => `missing logs of ${address}`,
-    standsAlone: true,
-    otherwise: onStatusPage,
-  },
 }
+
+const checkRows = [...checkAlerts].map(([name, alert]): [string, Row] => [
+  name,
+  alert.shows === 'steps' ? alert : { ...alert, standsAlone: true },
+])
+
+const rows = { ...coreRows, ...Object.fromEntries(checkRows) } as Readonly<Record<AlertName, Row>>
 
 /** Such as `lost KRaft quorum`. */
 export function titleOf({ name, labels }: AlertSubject): string {
@@ -328,8 +247,8 @@ function wordsOf(alert: Alert, state: State): AlertText {
     return { text: `No longer seen: ${titleOf(alert)}.${resolutionNote}`, advice: '' }
   }
   if (holds === undefined) return { text: `Seen earlier, and cannot be checked now: ${titleOf(alert)}.`, advice: '' }
-  const ofGroup = groupTextOf(alert, state)
-  if (ofGroup !== undefined) return ofGroup
+  const own = rows[name].text?.(state, labels)
+  if (own !== undefined) return own
   const findings = findingsOfAlert(state, name, labels)
   const isNeeded = isFixedByNextSteps(name) ? nextSteps(state).length === 0 : findings.length === 0
   const forOperator = isNeeded ? (rows[name].otherwise ?? '') : ''
@@ -395,7 +314,9 @@ export function findingsOfAlert(state: State, name: string, labels: Labels): rea
   }
   const kinds = [...leadingKinds, ...trailingKinds].filter((kind) => runbookOf(kind) === name)
   const faults = shownFaults(state, kinds).filter(({ subject }) =>
-    ['topic', 'address', 'broker'].every((label) => subject[label] === labels[label]),
+    ['topic', 'address', 'broker', ...(checkAlerts.get(name)?.by ?? [])].every(
+      (label) => subject[label] === labels[label],
+    ),
   )
   const problems = shownFaults(state, ['no_access']).length > 0 ? [] : problemsOf(state)
   const ofProblems = problems
@@ -410,10 +331,10 @@ export function findingsOfAlert(state: State, name: string, labels: Labels): rea
  * Narrows a problem to the subject in an alert's labels. Undefined if the problem is about another quorum, log
  * directory or broker.
  */
-function narrowed(
-  problem: Problem,
-  { kind, log_dir: path, broker, address, problem: name }: Labels,
-): Problem | undefined {
+function narrowed(problem: Problem, labels: Labels): Problem | undefined {
+  const { kind, log_dir: path, broker, address, problem: name } = labels
+  const isAbout = ([label, value]: readonly [string, string]): boolean => (labels[label] ?? value) === value
+  if (problem.fault !== undefined) return Object.entries(problem.fault.subject).every(isAbout) ? problem : undefined
   if (problem.kind === 'voter_unstable' && problem.unstable?.id !== address) return undefined
   if (problem.migration !== undefined && problem.migration !== name) return undefined
   if (kind !== undefined && problem.quorum !== kind) return undefined

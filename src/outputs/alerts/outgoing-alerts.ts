@@ -22,6 +22,7 @@ import { groupUrlOf } from './links.ts'
 import { stepQuotesOf, type StepQuote } from './repeated-quotes.ts'
 import { nextActionOf } from './step-changes.ts'
 import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
+import { checkAlerts } from '../../checks/all.ts'
 
 export interface AlertTexts {
   readonly annotations: Partial<AlertBrief> & {
@@ -186,7 +187,8 @@ export function outgoingAlerts(
 
 /** The remark on a resolved alert about lost records. "Resolved" alone would suggest that the records came back. */
 function remarkOnResolved({ name }: Alert): string {
-  if (name === 'KafkaRecordsLost') return ' (deleted records stay lost)'
+  const note = checkAlerts.get(name)?.resolvedNote
+  if (note !== undefined) return ` (${note})`
   return alertRules[name].isAboutDataLoss === true ? ' (none for an hour; lost records stay lost)' : ''
 }
 

@@ -5,7 +5,6 @@ import { heldAlertFamilies } from './held-alerts.ts'
 import { availabilityFamilies } from './availability.ts'
 import { brokerFamilies } from './brokers.ts'
 import { canaryFamilies } from './canary.ts'
-import { certificateFamilies } from './certificates.ts'
 import { degradedFamilies } from './degraded.ts'
 import { clusterFamilies } from './cluster.ts'
 import { exporterFamilies, type BuildInfo, type ExporterState } from './exporter.ts'
@@ -25,15 +24,14 @@ import { failoverFamilies } from './failovers.ts'
 import { sessionFamilies } from './sessions.ts'
 import { summaryFamilies } from './summaries.ts'
 import { timestampFamilies } from './timestamps.ts'
-import { topicActivityFamilies } from './topic-activity.ts'
-import { growthFamilies } from './growth.ts'
 import { topicFamilies } from './topology.ts'
 import { TopicLabels } from './labels.ts'
 import { conditionFamilies } from './conditions.ts'
 import { nextStepFamily, restartCautionFamily } from './next-steps.ts'
-import { heldBack, transactionFamilies } from './transactions.ts'
+import { heldBack } from './transactions.ts'
 import { omittedMntrValues, zookeeperFamilies } from './zookeeper.ts'
 import { migrationFamilies } from './migration.ts'
+import { checkFamilies } from './checks.ts'
 
 export interface CatalogueOptions {
   /** The topic filter. It does not apply to cluster-wide counts or to unhealthy topics. */
@@ -83,14 +81,12 @@ export function catalogue({
     omittedFamily([...bounded, ...groups.bounded, heldBack, omittedMntrValues, omittedFiles]),
     ...topicFamilies(labels, offsetsMaxAgeMs),
     ...groups.families,
-    ...transactionFamilies,
+    heldBack.family,
     ...diskFamilies,
     ...forecastFamilies,
     topicSizeFamily(labels),
     ...timestampFamilies,
-    ...topicActivityFamilies(labels, wantsTopic),
-    ...growthFamilies,
-    ...certificateFamilies,
+    ...checkFamilies(labels, wantsTopic),
     ...zookeeperFamilies,
     ...logFamilies,
     ...exporterFamilies(build, exporterState),

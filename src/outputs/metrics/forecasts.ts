@@ -5,12 +5,11 @@ import { truncate } from '../../model/text/text.ts'
 import { forecastsOf } from '../../engine/tracking/faults/forecasts.ts'
 import { aggregation, gauge, series, type Family } from './family.ts'
 import { labelText } from './label-text.ts'
+import { secondsUntil } from '../../model/time/instant.ts'
 
 const maxSeries = 100
 /** Keeps the label `subject` below `maxLabelBytes`. */
 const maxValueLength = 120
-
-const secondsUntil = (at: number, now: number): number => Math.max(0, Math.round((at - now) / 1_000))
 
 /** The forecasts by their labels. Two long subjects may be cut to the same label, and the sooner one then stays. */
 const labelled = memoize((state: State) => {
@@ -40,15 +39,6 @@ export const forecastFamilies: readonly Family[] = [
     (state) =>
       labelled(state).flatMap(({ labels, runsOutAt }) =>
         runsOutAt === undefined ? [] : series(labels, secondsUntil(runsOutAt, state.at.wall)),
-      ),
-  ),
-  gauge(
-    'kafka_ha_log_dir_full_in_seconds',
-    `Time until the log directory's volume is full, while it is expected to be within about a day (Kafka 3.3 and newer). ${aggregation.min}`,
-    ['broker', 'log_dir'],
-    ({ judgement, at }) =>
-      judgement.disks.flatMap(({ broker, path, fullAt }) =>
-        fullAt === undefined ? [] : series({ broker, log_dir: path }, secondsUntil(fullAt, at.wall)),
       ),
   ),
 ]

@@ -8,7 +8,7 @@ const amount = String.raw`\d[\d.,]{0,12} (?:ms|s|min|h|days|%|[KMGTP]iB)(?![\w-]
 const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|:\d{4,5}\b|\+?\b${amount}(?: ${amount})?)`)
 
 /**
- * Matches a command in backticks, as `code` in advice/sentences.ts writes it. Backticks inside a word, as in a group's
+ * Matches a command in backticks, as `code` in wording/sentences.ts writes it. Backticks inside a word, as in a group's
  * name, are plain text, and so are those around something that does not begin like a program's name.
  */
 const command = /(?<=^|[ (])`([\w./][^` ]+ [^`]*[^` ])`(?=$|[ .,:;)])/

@@ -4,6 +4,7 @@
  */
 import { getHeapStatistics } from 'node:v8'
 import { identityOf, isObject, unknownFields, withUnknownFields, type UnknownFields } from './unknown-fields.ts'
+import { checkMemories } from '../../checks/all.ts'
 
 type Parts = Readonly<Record<string, unknown>>
 
@@ -28,8 +29,7 @@ const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
   ['heldAlerts', 'nothing'],
   ['groups', 'nothing'],
   ['migration', 'nothing'],
-  ['compaction', 'nothing'],
-  ['topicActivity', 'nothing'],
+  ...checkMemories.filter(({ saved }) => saved).map(({ key }) => [key, 'nothing'] as const),
   ['episodes', 'nothing'],
   ['interruptions', 'nothing'],
   ['freeSpace', 'nothing'],

@@ -1,12 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { imbalanceNoteOf } from '../../../src/answers/risks/leader-imbalance.ts'
 import { highRiskSentence } from '../../../src/answers/risks/risk-text.ts'
 import { riskReportOf } from '../../../src/answers/risks/report.ts'
-import { riskKinds } from '../../../src/engine/questions/risks/kinds.ts'
-import { highRisk } from '../../../src/engine/questions/risks/risks.ts'
-import { replicaEnds, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
-import { onlyAnswering, rf3, running, statusIn, type Settings } from '../../support/outages.ts'
+import { riskKinds } from '../../../src/engine/tracking/risks/kinds.ts'
+import { highRisk } from '../../../src/engine/tracking/risks/risks.ts'
+import type { PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { rf3, running, type Settings } from '../../support/outages.ts'
 import { healthy, totalOutage } from '../../../testbed/scenes/scenes.ts'
 
 describe('risks', () => {
@@ -50,41 +49,5 @@ describe('risks', () => {
     )
     const exported = Object.entries(riskKinds).flatMap(([kind, row]) => ('inSetup' in row ? [kind] : []))
     expect(exported.sort()).toEqual(documented.sort())
-  })
-})
-
-describe('leader imbalance', () => {
-  /** 72 partitions whose preferred leaders are evenly spread. */
-  const ledBy = (leader: (preferred: number, i: number) => number, isr = [1, 2, 3]): readonly PartitionSpec[] =>
-    Array.from({ length: 72 }, (_, i) => {
-      const replicas = [0, 1, 2].map((offset) => ((i + offset) % 3) + 1)
-      return { leader: leader(replicas[0] ?? -1, i), replicas, isr }
-    })
-
-  it('is a note if one broker leads nearly everything', () => {
-    const store = running(ledBy((preferred, i) => (i < 3 ? preferred : 1)))
-    const found = () => statusIn(store).findings.find(({ text }) => text.startsWith('Broker 1 leads 70 of 72'))
-    expect(found()?.severity).toBe('note')
-    // The command is offered only once it is known that no broker is degraded.
-    expect(found()?.advice).not.toContain('--election-type preferred')
-    store.receives('replicas', replicaEnds(store.state.history.topology ?? topology(), {}))
-    expect(found()?.advice).toContain('--election-type preferred')
-  })
-
-  it.each([
-    ['balanced', ledBy((preferred) => preferred)],
-    ['a few partitions', ledBy((preferred, i) => (i < 6 ? 1 : preferred))],
-    ['the preferred leaders are out of sync', ledBy(() => 1, [1])],
-  ])('is not reported: %s', (_, partitions) => {
-    expect(imbalanceNoteOf(running(partitions).state)).toBeUndefined()
-  })
-
-  it('recommends no election while a broker is down', () => {
-    const store = onlyAnswering(
-      running(ledBy((preferred) => preferred)),
-      [1, 2],
-      ledBy(() => 1, [1, 2]),
-    )
-    expect(imbalanceNoteOf(store.state)).toMatchObject({ broker: 1, command: undefined })
   })
 })

@@ -1,5 +1,5 @@
 /** What the exporter says about an application. */
-import { commandsFor } from '../../../src/answers/status/group-diagnosis.ts'
+import { commandsFor } from '../../../src/wording/group-diagnosis.ts'
 import { verdictOnGroup } from '../../../src/engine/questions/groups/states.ts'
 import { diagnosisTraits } from '../../../src/engine/subjects/groups/diagnosis.ts'
 import type { Exporter } from '../exporter.ts'

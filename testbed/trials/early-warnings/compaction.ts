@@ -2,7 +2,7 @@
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { minOversizedMs, type Oversized } from '../../../src/engine/subjects/compaction/oversized.ts'
+import { minOversizedMs, type Oversized } from '../../../src/checks/compaction/oversized.ts'
 import { withAdmin } from '../../clients/client.ts'
 import type { NewTopic } from '../../types.ts'
 import type { Stage } from './stage.ts'

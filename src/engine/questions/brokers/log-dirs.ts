@@ -1,7 +1,9 @@
 /** Lists the log directories that need an operator: those that brokers report, and those that only the metadata shows. */
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
 import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
-import { lastLogDirs } from '../../subjects/brokers/disks.ts'
+import { lastLogDirs, hasCurrentReport } from '../../subjects/brokers/disks.ts'
+import { isRemovedBroker } from './presence.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 /**
  * How long the controller may take to react to a change. It is long enough for a new controller to load a large
@@ -47,4 +49,15 @@ export function unnamedOfflineDirs(situation: Situation): readonly DiskProblem[]
   return brokers
     .filter(({ id }) => isUndescribed(id) && hasSettled(situation, id) && partitions.offline.values.includes(id))
     .map(({ id }) => ({ broker: id, path: '', state: 'failed', usableBytes: undefined, totalBytes: undefined }))
+}
+
+export function areDisksKnown(situation: Situation, subject: FaultSubject): boolean {
+  const { view, history, judgement } = situation
+  const broker = Number(subject['broker'])
+  // Without the ACL, a broker responds with no directories.
+  const isRead =
+    (view.disks?.value.brokers.get(broker)?.length ?? 0) > 0 &&
+    hasCurrentReport(history.disks, broker) &&
+    judgement.brokers.get(broker)?.state !== 'down'
+  return (judgement.reachable === true && isRead) || isRemovedBroker(situation, subject)
 }

@@ -5,6 +5,7 @@ import type { Presence } from '../../subjects/brokers/presence.ts'
 import type { SessionState } from '../../subjects/brokers/session-state.ts'
 import { lateExpiryMs } from '../../subjects/brokers/session-timeout.ts'
 import { hasNoSession } from '../../subjects/brokers/sessions.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 export function presenceOf({ judgement }: Pick<Situation, 'judgement'>, id: number): Presence {
   return judgement.brokers.get(id)?.presence ?? 'unknown'
@@ -27,4 +28,13 @@ export function mayHaveRegisteredBrokers({ at, view, history, judgement }: Situa
   if (registered !== undefined) return registered.size > 0
   const since = Math.max(judgement.startedAt, history.sessions.leaderChangedAt, history.quorumLostAt ?? -Infinity)
   return judgement.quorums.has('zookeeper') && at.mono - since < maxDefaultTimeoutMs + lateExpiryMs
+}
+
+export function isRemovedBroker({ view }: Situation, { broker }: FaultSubject): boolean {
+  return view.topology !== undefined && !view.knownBrokers.has(Number(broker))
+}
+
+/** Whether a removed broker may keep a registration that `removedButRegistered` cannot see. */
+export function areRegistrationsHidden({ view, judgement }: Situation): boolean {
+  return !judgement.service.isManaged && judgement.coordinator === 'kraft' && view.quorum?.value.fenced === undefined
 }

@@ -2,7 +2,9 @@
 import type { CanaryOmissions } from '../../../model/facts/canary.ts'
 import type { BrokerServers } from '../../subjects/quorum/broker-servers.ts'
 import type { Situation } from '../../situation.ts'
-import { affectedBy } from './risks.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { ConfigRisk } from '../../subjects/risks/config-risks.ts'
+import type { Affected } from './affected.ts'
 
 /** The topics that reject writes with acks=all in every restart, apart from those that reject them already. */
 export function strictTopics(situation: Situation): readonly string[] {
@@ -48,3 +50,15 @@ export function shortServerLists({ history, judgement }: Situation): readonly Sh
 export function canaryOmissions({ view }: Situation): CanaryOmissions | undefined {
   return view.canary?.value.topicState === 'present' ? view.canary.value.omissions : undefined
 }
+
+/** The topics or brokers that have this config risk. undefined if there are none. */
+export function affectedBy({ judgement: { risks } }: Situation, kind: ConfigRisk['kind']): Affected | undefined {
+  return risks && byKind(risks).get(kind)
+}
+
+const byKind = memoize((risks: readonly ConfigRisk[]): ReadonlyMap<ConfigRisk['kind'], Affected> => {
+  const groups = [...Map.groupBy(risks, ({ kind }) => kind)]
+  const namesOf = (found: readonly ConfigRisk[]) =>
+    found.flatMap(({ scope, name }) => (scope === 'cluster' ? [] : [name]))
+  return new Map(groups.map(([kind, found]) => [kind, { names: namesOf(found) }]))
+})

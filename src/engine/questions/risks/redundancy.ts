@@ -7,19 +7,9 @@ import { neededInSync } from '../../subjects/partitions/min-isr.ts'
 import { countedReplicas } from '../../subjects/partitions/reassignments.ts'
 import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'
 import { worstFailures } from '../what-if/worst-failures.ts'
-import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import { isSmallQuorum, type QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { Situation } from '../../situation.ts'
 import { areReplicasCopies } from '../../../model/facts/service.ts'
 import type { Affected } from './affected.ts'
-
-export function smallQuorum(kind: QuorumKind) {
-  return (situation: Situation): (Affected & { readonly voters: number }) | undefined => {
-    const quorum = situation.judgement.quorums.get(kind)
-    if (quorum === undefined || !decidesFailover(situation, kind) || !isSmallQuorum(quorum)) return undefined
-    return { names: [], voters: quorum.configuredVoters ?? 0 }
-  }
-}
 
 /** The topics with several replicas and a min ISR of 1. A single replica is a risk of its own. */
 export function singleCopyTopics({ judgement: { partitions, brokers, service } }: Situation): Affected | undefined {

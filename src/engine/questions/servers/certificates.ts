@@ -124,9 +124,10 @@ export function unusableAtStart(situation: Situation, id: number): CertificateVe
   })
 }
 
-export function certificateRisk(situation: Situation) {
-  const certificates = overdueCertificates(situation)
-  return certificates.length === 0
-    ? undefined
-    : { names: [], certificates, isManaged: situation.judgement.service.isManaged }
+/** Whether the brokers' certificates are the whole reason why no broker answers. */
+export function areAllLockedOut(situation: Situation): boolean {
+  return (
+    rejectedCertificates(situation).some(({ kind }) => kind === 'broker') &&
+    [...situation.judgement.brokers.keys()].every((id) => isLockedOut(situation, 'broker', String(id)))
+  )
 }

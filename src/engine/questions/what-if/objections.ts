@@ -162,8 +162,8 @@ const rules = {
   open_fault: { reason: 'open-fault', answer: 'unknown' },
   unstable_server: { reason: 'open-fault', answer: 'no' },
   recurring_stalls: { reason: 'open-fault', answer: 'no' },
-  disk_filling: { reason: 'disk-filling', answer: 'no' },
-  disk_may_fill: { reason: 'disk-filling', answer: 'unknown' },
+  about_to_fail: { reason: 'open-fault', answer: 'no' },
+  may_fail: { reason: 'open-fault', answer: 'unknown' },
   just_recovered: { reason: 'open-fault', answer: 'no' },
   just_interrupted: { reason: 'open-fault', answer: 'no' },
   slow_broker: { reason: 'open-fault', answer: 'no' },
@@ -182,8 +182,8 @@ const rules = {
  */
 export type ObjectionCause = keyof typeof rules
 
-export function ruleOf({ cause, isLasting }: Pick<Objection, 'cause' | 'isLasting'>): CauseRule {
-  return isLasting === undefined ? rules[cause] : { ...rules[cause], isLasting }
+export function ruleOf({ cause, isLasting, reason }: Pick<Objection, 'cause' | 'isLasting' | 'reason'>): CauseRule {
+  return { ...rules[cause], ...(isLasting !== undefined && { isLasting }), ...(reason && { reason }) }
 }
 
 export interface Objection {
@@ -210,6 +210,9 @@ export interface Objection {
   /** How long ago writes resumed, in ms. */
   readonly quietMs?: number | undefined
   readonly migration?: MigrationObstacle
+  /** For the objection of a check: its own public reason, and its own words. */
+  readonly reason?: StopReason | undefined
+  readonly sentence?: ObjectionSentence
 }
 
 /**
@@ -232,12 +235,12 @@ export type Assumption =
   | 'coordinators_unread'
   | 'offsets_unread'
   | 'reassignments_unread'
-  | 'disk_trend_unknown'
 
 /** The result of checking one premise. The premise holds if there is no objection. */
 export interface PremiseResult {
   readonly objections: readonly Objection[]
-  readonly assumption?: Assumption | undefined
+  /** A check words its assumption itself. */
+  readonly assumption?: Assumption | ObjectionSentence | undefined
 }
 
 export const holds: PremiseResult = { objections: [] }
@@ -276,3 +279,9 @@ export type MigrationObstacle = MigrationProblemName | UncheckedFact | 'loading'
 
 /** Something that the answer depends on, but that the exporter cannot see. */
 export type UncheckedFact = 'znode' | 'epoch' | 'flags' | 'zookeeper' | 'finalization'
+
+export interface ObjectionSentence {
+  readonly text: string
+  /** The flag, ACL or setting that would supply the missing fact or end the objection. */
+  readonly todo?: string | undefined
+}

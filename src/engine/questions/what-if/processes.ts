@@ -6,7 +6,6 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import { heldServers, mergeStops, stopOf, type Stop, type ServerName } from '../../../model/records/turns.ts'
 import type { Pod } from '../../../model/facts/pods.ts'
 import type { Situation } from '../../situation.ts'
-import { isAboutToFail } from '../../subjects/brokers/disks.ts'
 import { presenceOf } from '../brokers/presence.ts'
 
 export const noServers: Stop = { brokers: new Set(), controllers: new Set(), zookeepers: new Set() }
@@ -28,7 +27,7 @@ export function withAllNames({ history, view }: Situation, stop: Stop): Stop {
 
 /**
  * The servers that may stop at any moment, because they have a turn (a restart lock), their pod is terminating, or
- * their disk is about to be full. A combined node is listed both as a broker and as a controller.
+ * they are about to fail, as with a disk that fills up. A combined node is listed both as a broker and as a controller.
  */
 export const leavingServers = memoize((situation: Situation): Stop =>
   mergeStops([stoppingServers(situation), failingServers(situation)]),
@@ -40,9 +39,9 @@ export const stoppingServers = memoize((situation: Situation): Stop => {
   return withAllNames(situation, mergeStops([heldServers(situation.turns), terminating]))
 })
 
-/** The leaving servers whose disk is about to be full. A yes must hold for the whole stop, so they count as down. */
-export function failingServers(situation: Situation): Stop {
-  const brokers = new Set(situation.judgement.disks.filter(isAboutToFail).map(({ broker }) => broker))
+/** The leaving servers that are about to fail. A yes must hold for the whole stop, so they count as down. */
+function failingServers(situation: Situation): Stop {
+  const brokers = new Set(situation.failingBrokers)
   return withAllNames(situation, { ...noServers, brokers })
 }
 

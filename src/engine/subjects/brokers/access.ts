@@ -30,19 +30,6 @@ export function mayDescribeCluster({
   return asked.length === 0 ? undefined : asked.every(([, directories]) => directories.length > 0)
 }
 
-/**
- * The reads that need an ACL on the cluster and have succeeded in this process. may-stop makes assumptions only about
- * the reads that are not listed.
- */
-export type Granted = readonly ('reassignments' | 'brokerConfigs')[]
-
-export function nextGranted(before: Granted, { reassignments, configs }: View): Granted {
-  const isNew = (name: Granted[number], isRead: boolean): boolean => isRead && !before.includes(name)
-  if (isNew('reassignments', reassignments?.value.access === 'granted')) return [...before, 'reassignments']
-  const areConfigsRead = configs?.value.deniedBrokers.size === 0 && configs.value.brokers.size > 0
-  return isNew('brokerConfigs', areConfigsRead) ? [...before, 'brokerConfigs'] : before
-}
-
 export function judgeAccess(view: View): HiddenResources {
   const { topology, configs, groups } = view
   const describesCluster = mayDescribeCluster(view)

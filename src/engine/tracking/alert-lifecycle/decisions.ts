@@ -17,13 +17,14 @@ import {
   type AlertRule,
   type AlertSubject,
 } from '../faults/alerts.ts'
-import type { Agreement, FaultSubject } from '../faults/fault.ts'
+import type { Agreement } from '../faults/fault.ts'
 import { faultKinds } from '../faults/kinds.ts'
 import type { AlertDecision, Decisions } from './alert-decision.ts'
 import { conditionsOf, type AlertCondition } from './conditions.ts'
 import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
 import { withPagesEndingTogether } from './outage-pages.ts'
 import type { Watched } from '../../situation.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 export const noDecisions: Decisions = {
   known: [],

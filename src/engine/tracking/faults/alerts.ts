@@ -5,9 +5,10 @@
 import { dataLossWarningMs } from '../../../model/records/data-loss.ts'
 import { isOutageOutOfSight } from '../failovers/recovery-proofs.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import type { AlertRule, IfUnknown, FaultSubject } from './fault.ts'
+import type { AlertRule, IfUnknown } from './fault.ts'
 import { allKinds, faultKinds, type FaultKinds, type KindWith } from './kinds.ts'
-import { areAllPartitionsAvailable } from './outages.ts'
+import { areAllPartitionsAvailable } from '../../questions/partitions/available.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 export type { AlertRule }
 

@@ -1,14 +1,13 @@
 /** The faults of consumer groups, transactions and their coordinators. */
 import type { CoordinatorKind } from '../../../model/facts/coordinators.ts'
 import { topicsByName } from '../../../model/facts/topology.ts'
-import { transactionTopic, type BlockedPartition } from '../../../model/facts/transactions.ts'
+import { transactionTopic } from '../../../model/facts/transactions.ts'
 import { pendingCoordinators } from '../../subjects/groups/coordinators.ts'
 import { unusableTopics, type UnusableTopic } from '../../questions/groups/internal-topics.ts'
 import { isUnwritable } from '../../subjects/partitions/health.ts'
-import { hangingTransactions } from '../../questions/groups/transactions.ts'
 import type { Situation } from '../../situation.ts'
-import { presentWith, type Detection, type FaultSubject } from './fault.ts'
-import { areAllPartitionsAvailable } from './outages.ts'
+import { presentWith, type Detection } from './fault.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 /**
  * Detects stalled transactions. It counts partitions of `__transaction_state`, because the exporter does not know which
@@ -64,32 +63,4 @@ export function coordinatorLoading({ at, view, judgement }: Situation): readonly
       brokers: [broker],
       detail: kind,
     }))
-}
-
-export function transactionHanging(situation: Situation): readonly Detection<readonly BlockedPartition[]>[] {
-  const blocked = hangingTransactions(situation)
-  const holds = situation.judgement.reachable === true || undefined
-  return blocked.length === 0 ? [] : [{ holds, isShown: true, detail: blocked }]
-}
-
-/**
- * How long the exporter must run before it can rule out a hanging transaction. To recognize one, a restarted exporter
- * must first watch the transaction stay open for `transaction.max.timeout.ms` (15 min).
- */
-const hangingKnownAfterMs = 20 * 60_000
-const defaultMaxTimeoutMs = 15 * 60_000
-
-/**
- * Whether a hanging transaction is ruled out. It is not enough that none is recognized, because recognizing one needs
- * the configs and the coordinators. It is ruled out if no partition is blocked. After `hangingKnownAfterMs` of
- * watching, it is also ruled out if each blocked partition has been blocked for less than `defaultMaxTimeoutMs`.
- */
-export function isNoTransactionHanging(situation: Situation): boolean {
-  const { at, view, history } = situation
-  if (view.transactions === undefined || !areAllPartitionsAvailable(situation)) return false
-  const { blocked, hasUnread } = view.transactions.value
-  if (hasUnread === true) return false
-  const watchedMs = at.mono - (history.topologyAt?.first ?? at.mono)
-  const areAllRecent = blocked.every(({ since }) => at.mono - since < defaultMaxTimeoutMs)
-  return blocked.length === 0 || (watchedMs >= hangingKnownAfterMs && areAllRecent)
 }

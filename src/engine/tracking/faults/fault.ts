@@ -7,10 +7,9 @@ import type { Adding } from '../../subjects/partitions/reassignments.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import type { ObjectionCause, PremiseName } from '../../questions/what-if/objections.ts'
-import type { Severity } from '../../records/faults.ts'
-
-/** What distinguishes the faults of one kind. These are the labels of their alerts and series. */
-export type FaultSubject = Readonly<Record<string, string>>
+import type { Severity, FaultSubject } from '../../records/faults.ts'
+import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
+import type { FactName } from '../../../model/sources.ts'
 
 /** When a fault will cause an outage, and how fast it gets there. */
 export interface Forecast {
@@ -41,7 +40,7 @@ export interface Detection<Detail = undefined> {
   readonly begins?: boolean
   /** Replaces the wait of the alert, unless the user has disabled the alert. Infinity: the fault is not confirmed. */
   readonly waitMs?: number | undefined
-  /** Only for a kind with the column `forecasts`. */
+  /** Only for a check's kind with the column `forecasts`. */
   readonly forecast?: Forecast
   readonly detail: Detail
 }
@@ -231,7 +230,7 @@ interface CommonRow {
   readonly forStop: ForStop
   /**
    * What the status shows. `steps`: advice/next-steps.ts has its steps, and status/problem-text.ts its sentence.
-   * `text`: status/notice-text.ts has its sentence. `nothing`: other kinds say it better.
+   * `text`: status/notice-text.ts has its sentence. `nothing`: other kinds say it better. A check declares its own words.
    */
   readonly shows: 'steps' | 'text' | 'nothing'
   /** Kinds may share an alert. It then fires for any of them. */
@@ -277,13 +276,29 @@ export interface TimedRow extends CommonRow {
 /** A kind that is detected when an output asks for it. */
 export interface DetectedRow extends CommonRow {
   readonly detect: (situation: Watched, context: FaultContext) => readonly Detection<unknown>[]
-  /** Set if the faults of this kind belong to the list of what is coming (forecasts.ts). */
-  readonly forecasts?: {
-    /** What runs out. It is public: a key in the JSON, and the label `resource`. */
-    readonly resource: string
-    /** What the detector could and could not check. risks/forecast-text.ts puts it into words. */
-    readonly coverage: (situation: Watched) => unknown
-  }
 }
 
 export type Row = TimedRow | DetectedRow
+
+export function ofDisk(disk: DiskProblem): Detection<DiskProblem> {
+  const { broker, path } = disk
+  return { subject: { broker: String(broker), log_dir: path }, holds: true, brokers: [broker], detail: disk }
+}
+
+export const checkedBy = (name: FactName): IfUnknown => ({ isObservable: ({ sources }) => sources.has(name) })
+
+export interface FreeSpace {
+  readonly secondsAgo: number
+  readonly bytes: number
+}
+
+/** The columns that the alerts about consumer groups share. */
+export const ofGroup = {
+  severity: 'warning',
+  component: 'kafka',
+  agreement: 'any',
+  by: ['consumergroup'],
+  isRouted: true,
+  maxCount: 100,
+  ifUnknown: checkedBy('groups'),
+} as const

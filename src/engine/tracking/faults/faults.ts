@@ -5,9 +5,9 @@
 import type { Stop } from '../../../model/records/turns.ts'
 import { serversInMaintenance } from '../turn-phases.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import type { FaultContext, Detection, Row, FaultSubject, TimedRow } from './fault.ts'
+import type { FaultContext, Detection, Row, TimedRow } from './fault.ts'
 import { allKinds, faultKinds, type FaultKind, type FaultKinds, type KindWith } from './kinds.ts'
-import type { Severity } from '../../records/faults.ts'
+import type { Severity, FaultSubject } from '../../records/faults.ts'
 
 type DetailOf<Kind extends FaultKind> = FaultKinds[Kind] extends {
   readonly detect: (...input: never) => readonly Detection<infer Detail>[]
@@ -38,6 +38,9 @@ export interface ShownFault<Kind extends FaultKind = FaultKind> extends Fault<Ki
   /** The brokers that the fault is about. */
   readonly brokers: readonly number[]
 }
+
+/** A shown fault of any kind, whose detail only its own row can read. */
+export type AnyShownFault = Omit<ShownFault, 'detail'> & { readonly detail: unknown }
 
 /** The kinds that are about the cluster alone. The others also need to know the exporter's sources. */
 type ClusterKind = KindWith<

@@ -3,7 +3,8 @@
  * series, the direct alerts, the next steps, the findings and may-stop all read it. fault.ts explains the columns.
  *
  * Causes come before their consequences, because a message lists its alerts in this order. After a row is added, the
- * compiler asks for its steps and its sentence. `npm run docs` then generates its Prometheus rule.
+ * compiler asks for its steps and its sentence. `npm run docs` then generates its Prometheus rule. Only the core's kinds
+ * are written here. Those that nothing else depends on come from checks/.
  */
 import type { FactName } from '../../../model/sources.ts'
 import { repeatWithinMs } from '../../subjects/episodes/recurrence.ts'
@@ -11,31 +12,27 @@ import { health as states } from '../../subjects/partitions/health.ts'
 import { isUnstable } from '../../questions/quorum/instability.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
 import { unreachableLeaders } from '../../questions/what-if/pending-failover.ts'
-import * as certificates from './certificates.ts'
-import * as compaction from './compaction.ts'
 import * as connections from './connections.ts'
 import * as consumers from './consumers.ts'
-import * as diskSpace from './disk-space.ts'
-import * as breaches from './group-breaches.ts'
-import * as hazards from './group-hazards.ts'
-import type { AlertRule, ResolveCondition, Firing, IfUnknown, Row, FaultSubject } from './fault.ts'
+import { type AlertRule, type ResolveCondition, type Firing, type IfUnknown, type Row, checkedBy } from './fault.ts'
 import * as logged from './logged.ts'
 import * as lostRecords from './lost-records.ts'
 import { noAccess } from './no-access.ts'
 import type { Watched } from '../../situation.ts'
-import type { ConditionName } from '../../records/faults.ts'
+import type { ConditionName, FaultSubject } from '../../records/faults.ts'
 import * as metadata from './metadata.ts'
 import * as outages from './outages.ts'
-import * as producerIds from './producer-ids.ts'
 import * as readings from './readings.ts'
 import * as redundancy from './redundancy.ts'
 import * as replicas from './replicas.ts'
-import { areLogsRead, logsUnread } from './unread-logs.ts'
 import * as setup from './setup.ts'
-import * as silentTopics from './silent-topics.ts'
 import * as unknowns from './unknowns.ts'
 import * as unstable from './unstable.ts'
 import * as migration from './migration.ts'
+import { areAllLockedOut } from '../../questions/servers/certificates.ts'
+import { withCheckRows, type CheckFaults } from '../../../checks/all.ts'
+import { isRemovedBroker } from '../../questions/brokers/presence.ts'
+import { areDisksKnown } from '../../questions/brokers/log-dirs.ts'
 
 type Options = Partial<Omit<Firing, 'name' | 'severity' | 'summary'>> & Pick<Firing, 'agreement'> & ResolveCondition
 
@@ -47,8 +44,6 @@ function warning<const Name extends string>(name: Name, summary: string, options
   return { ...critical(name, summary, options), severity: 'warning' }
 }
 
-const checkedBy = (name: FactName): IfUnknown => ({ isObservable: ({ sources }) => sources.has(name) })
-
 /** Whether a source is enabled but has no fresh data, so that it may report again later. */
 const isStale = ({ sources, view }: Watched, name: FactName): boolean => sources.has(name) && view[name] === undefined
 
@@ -59,7 +54,7 @@ const isQuorumWatched = ({ judgement }: Watched, { kind }: FaultSubject): boolea
 const isControllerObservable = ({ judgement: { quorums, controller, brokers } }: Watched): boolean =>
   quorums.has('kraft') || brokers.get(controller?.id ?? -1)?.isListed === false
 
-const ofBroker = { by: ['broker'], isOver: replicas.isRemovedBroker } as const
+const ofBroker = { by: ['broker'], isOver: isRemovedBroker } as const
 /**
  * The resolve condition for an alert about a broker that the exporter may be unable to probe, as behind a port forward.
  */
@@ -70,21 +65,12 @@ const ofRegisteredBroker = {
 /** The resolve condition for a broker's fault that only the probes show. */
 const ofProbedBroker = { ...ofBroker, ifUnknown: 'keeps_firing' } as const
 const ofLogDir = { by: ['broker', 'log_dir'], ifUnknown: checkedBy('disks') } as const
-const ofDiskSpace = { resource: 'disk_space', coverage: diskSpace.diskCoverage } as const
-const ofGroup = {
-  agreement: 'any',
-  by: ['consumergroup'],
-  isRouted: true,
-  maxCount: 100,
-  ifUnknown: checkedBy('groups'),
-} as const
 const ofQuorum = {
   component: 'quorum',
   by: ['kind'],
   isOver: 'reading',
   ifUnknown: { isObservable: isQuorumWatched },
 } as const
-const ofCertificates = { isOver: certificates.areCertificatesChecked, ifUnknown: checkedBy('certificates') } as const
 const ofMigration = {
   agreement: 'any',
   component: 'kafka',
@@ -118,26 +104,8 @@ const note = { severity: 'note', shows: 'text' } as const
 const unknown = { severity: 'unknown', shows: 'text' } as const
 
 const pastLoss = { harmless: 'the loss is in the past' } as const
-const canaryOnly = { harmless: 'offsets show replication without the canary' } as const
 
-export const faultKinds = {
-  /**
-   * New connections fail. Open connections keep working, including the exporter's, so this may be the only kind that
-   * shows the outage.
-   */
-  certificate_expired: {
-    detect: certificates.certificateExpired,
-    severity: 'critical',
-    shows: 'steps',
-    forStop: { coveredBy: 'connections' },
-    withoutBrokers: true,
-    alert: critical('KafkaCertificateExpired', "A server's TLS certificate is not valid, so new connections fail.", {
-      agreement: 'any',
-      ...ofCertificates,
-      // A short wait, because a new certificate is not valid yet for a host whose clock is a few seconds behind.
-      forMs: 15_000,
-    }),
-  },
+const coreKinds = {
   cluster_unreachable: {
     read: readings.clusterUnreachable,
     // The wait is long enough for a single-broker cluster to restart, or for the exporter's network to recover.
@@ -146,7 +114,7 @@ export const faultKinds = {
     shows: 'steps',
     forStop: { coveredBy: 'servers' },
     withoutBrokers: true,
-    isShown: (situation, { holds }): boolean => holds === true && !certificates.areAllLockedOut(situation),
+    isShown: (situation, { holds }): boolean => holds === true && !areAllLockedOut(situation),
     brokers: outages.unreachableBrokers,
     severityOf: outages.severityOfUnreachable,
     alert: critical('KafkaHaClusterUnreachable', 'No exporter can reach any broker.', {
@@ -534,16 +502,6 @@ export const faultKinds = {
     detect: metadata.metadataDisputed,
     forStop: { blocks: 'failover', clause: 'brokers disagree on the metadata, with each other or with ZooKeeper' },
   },
-  /**
-   * A KRaft broker does not fetch the metadata log. The fault is not shown, because the controller usually fences such
-   * a broker within seconds.
-   */
-  metadata_not_fetched: {
-    detect: metadata.metadataNotFetched,
-    severity: 'note',
-    shows: 'nothing',
-    forStop: { blocks: 'reliance', clause: 'not fetching metadata from the controller' },
-  },
   no_broker_margin: {
     detect: redundancy.noBrokerMargin,
     severity: 'warning',
@@ -663,12 +621,6 @@ export const faultKinds = {
       isOver: 'reading',
       ifUnknown: 'keeps_firing',
     }),
-  },
-  unneeded_quorum_lost: {
-    ...note,
-    detect: redundancy.unneededQuorumLost,
-    withoutBrokers: true,
-    forStop: { harmless: 'no failover needs this quorum' },
   },
   voters_unconfirmed: {
     ...note,
@@ -802,19 +754,6 @@ export const faultKinds = {
       },
     ),
   },
-  transaction_hanging: {
-    detect: consumers.transactionHanging,
-    severity: 'warning',
-    shows: 'text',
-    forStop: { harmless: 'every replica has the same open transaction' },
-    withoutBrokers: true,
-    alert: warning('KafkaTransactionHanging', 'A hanging transaction blocks consumers.', {
-      agreement: 'any',
-      forMs: 120_000,
-      isOver: consumers.isNoTransactionHanging,
-      ifUnknown: checkedBy('transactions'),
-    }),
-  },
   log_dir_offline: {
     detect: replicas.logDirOffline,
     severity: 'warning',
@@ -828,7 +767,7 @@ export const faultKinds = {
       agreement: 'all',
       ...ofLogDir,
       forMs: 75_000,
-      isOver: replicas.areDisksKnown,
+      isOver: areDisksKnown,
     }),
   },
   replicas_offline: {
@@ -837,165 +776,6 @@ export const faultKinds = {
     shows: 'steps',
     forStop: { coveredBy: 'replicas' },
     runbook: 'KafkaLogDirOffline',
-  },
-  /** A volume will be full within an hour. For every stop, its broker counts as down (`failingServers`). */
-  disk_almost_full: {
-    detect: diskSpace.diskAlmostFull,
-    forecasts: ofDiskSpace,
-    severity: 'critical',
-    shows: 'steps',
-    forStop: { coveredBy: 'faults' },
-    alert: critical('KafkaDiskAlmostFull', "A broker's disk will be full within an hour.", {
-      agreement: 'any',
-      ...ofLogDir,
-      // A short wait, because the forecast itself has waited for the growth to last.
-      forMs: 10_000,
-      isOver: diskSpace.isTrendKnown,
-    }),
-  },
-  disk_filling: {
-    detect: diskSpace.diskFilling,
-    forecasts: ofDiskSpace,
-    severity: 'warning',
-    shows: 'steps',
-    forStop: { blocks: 'reliance', clause: 'disk nearly full' },
-    alert: warning('KafkaDiskFullSoon', "A broker's disk will be full within a day.", {
-      agreement: 'any',
-      ...ofLogDir,
-      forMs: 300_000,
-      inhibitedOnBrokerBy: ['KafkaDiskAlmostFull'],
-      isOver: diskSpace.isDiskHealthy,
-    }),
-  },
-  certificate_expiring: {
-    detect: certificates.certificateExpiring,
-    forecasts: { resource: 'certificate', coverage: certificates.certificateCoverage },
-    severity: 'warning',
-    shows: 'text',
-    forStop: { harmless: 'the certificate is still accepted' },
-    withoutBrokers: true,
-    alert: warning('KafkaCertificateExpiresSoon', 'A TLS certificate is overdue for renewal.', {
-      agreement: 'any',
-      ...ofCertificates,
-      forMs: 60_000,
-      inhibitedBy: ['KafkaCertificateExpired'],
-    }),
-  },
-  compaction_stopped: {
-    detect: compaction.compactionStopped,
-    forecasts: { resource: 'compaction', coverage: compaction.compactionCoverage },
-    severity: 'warning',
-    shows: 'text',
-    forStop: { harmless: 'the replica is complete and in sync, and a restart may be the repair' },
-    withoutBrokers: true,
-    alert: warning(
-      'KafkaCompactionStopped',
-      'A replica of a compacted topic is no longer compacted, and keeps growing.',
-      {
-        agreement: 'any',
-        forMs: 60_000,
-        isOver: compaction.isCompactionWorking,
-        ifUnknown: { isObservable: ({ view }) => view.disks?.value.sizes !== undefined },
-      },
-    ),
-  },
-  producer_id_flood: {
-    detect: producerIds.producerIdFlood,
-    forecasts: { resource: 'producer_ids', coverage: producerIds.producerIdCoverage },
-    severity: 'warning',
-    shows: 'text',
-    forStop: { harmless: 'every replica already holds the same producer ids' },
-    withoutBrokers: true,
-    alert: warning('KafkaProducerIdFlood', "Clients keep creating producers, whose ids fill the brokers' heap.", {
-      agreement: 'any',
-      forMs: 30_000,
-      isOver: producerIds.isFloodOver,
-      ifUnknown: { isObservable: ({ sources }) => sources.has('logs') || sources.has('znodes') },
-    }),
-  },
-  topic_silent: {
-    detect: silentTopics.topicSilent,
-    severity: 'warning',
-    shows: 'text',
-    forStop: { harmless: 'a topic without writes does not affect a failover' },
-    alert: warning('KafkaTopicSilent', 'A topic has received no record for longer than its limit.', {
-      agreement: 'any',
-      by: ['topic'],
-      isRouted: true,
-      maxCount: 100,
-      forMs: 30_000,
-      isOver: silentTopics.isSilenceOver,
-      ifUnknown: checkedBy('offsets'),
-      inhibitedBy: ['KafkaAcksAllWritesStalled', 'KafkaPartitionsUnderMinIsr'],
-    }),
-  },
-  topic_limit_unmatched: {
-    ...note,
-    detect: silentTopics.topicLimitUnmatched,
-    runbook: 'KafkaTopicSilent',
-    forStop: { harmless: "it is about the exporter's configuration" },
-  },
-  group_behind: {
-    detect: breaches.groupBehind,
-    severity: 'warning',
-    shows: 'nothing',
-    forStop: { harmless: 'lag does not affect a failover' },
-    alert: warning('KafkaConsumerGroupBehind', 'A consumer group has high lag.', {
-      ...ofGroup,
-      forMs: 300_000,
-      isOver: breaches.hasGroupCaughtUp,
-    }),
-  },
-  group_lost_records: {
-    detect: breaches.groupLostRecords,
-    severity: 'warning',
-    shows: 'nothing',
-    forStop: { harmless: 'records that a group has missed do not affect a failover' },
-    alert: warning('KafkaRecordsLost', 'A consumer group may have lost unread records.', {
-      ...ofGroup,
-      forMs: 75_000,
-      isOver: breaches.hasGroupStoppedLosing,
-    }),
-  },
-  group_near_retention: {
-    detect: hazards.detect('near_retention'),
-    severity: 'warning',
-    shows: 'nothing',
-    forStop: { harmless: 'lag does not affect a failover' },
-    alert: warning(
-      'KafkaRecordsAboutToBeLost',
-      'Retention is about to delete records that a consumer group has not read.',
-      {
-        ...ofGroup,
-        forMs: 300_000,
-        isOver: hazards.isOver('near_retention'),
-      },
-    ),
-  },
-  group_beyond_end: {
-    detect: hazards.detect('beyond_end'),
-    severity: 'warning',
-    shows: 'nothing',
-    forStop: { harmless: 'committed offsets do not affect a failover' },
-    alert: warning('KafkaCommitsBeyondEnd', 'A committed offset is beyond the log end. Records were lost.', {
-      ...ofGroup,
-      by: ['consumergroup', 'topic'],
-      forMs: 180_000,
-      isOver: hazards.isOver('beyond_end'),
-      inhibitedOnTopicBy: ['KafkaRecordsTruncated'],
-    }),
-  },
-  group_never_committed: {
-    detect: hazards.detect('never_committed'),
-    severity: 'warning',
-    shows: 'nothing',
-    forStop: { harmless: 'committed offsets do not affect a failover' },
-    alert: warning('KafkaPartitionNeverCommitted', 'A consumer group has never committed in an assigned partition.', {
-      ...ofGroup,
-      by: ['consumergroup', 'topic'],
-      forMs: 300_000,
-      isOver: hazards.isOver('never_committed'),
-    }),
   },
 
   // What the exporter cannot see
@@ -1041,37 +821,6 @@ export const faultKinds = {
       inhibitedBy: ['KafkaHaBlind'],
     }),
   },
-  canary_not_working: {
-    detect: setup.canaryNotWorking,
-    severity: 'warning',
-    shows: 'text',
-    forStop: canaryOnly,
-    withoutBrokers: true,
-    alert: warning('KafkaHaCanaryNotWorking', 'The canary is not set up correctly, so writes are not verified.', {
-      agreement: 'any',
-      component: 'exporter',
-      by: ['problem'],
-      forMs: 300_000,
-      isOver: setup.hasCanaryResult,
-      ifUnknown: checkedBy('canary'),
-    }),
-  },
-  logs_unread: {
-    detect: logsUnread,
-    severity: 'warning',
-    shows: 'text',
-    forStop: { harmless: "logs only explain what Kafka's responses show" },
-    alert: warning('KafkaHaRemoteLogsNotRead', 'The logs of a running server do not reach the exporter.', {
-      agreement: 'any',
-      component: 'exporter',
-      by: ['address'],
-      forMs: 240_000,
-      isOver: areLogsRead,
-      ifUnknown: checkedBy('logs'),
-    }),
-  },
-  canary_waiting: { ...note, detect: setup.canaryWaiting, forStop: canaryOnly },
-  canary_uncovered: { ...note, detect: setup.canaryUncovered, withoutBrokers: true, forStop: canaryOnly },
   /** While this fault holds, the status shows no other kind that has steps. */
   no_access: {
     ...unknown,
@@ -1079,15 +828,6 @@ export const faultKinds = {
     withoutBrokers: true,
     runbook: 'KafkaHaClusterUnreachable',
     forStop: { coveredBy: 'servers' },
-  },
-  /**
-   * The exporter has lost an ACL. This blocks stops, because the same change may have locked out the brokers, which
-   * shows only when one of them starts.
-   */
-  access_revoked: {
-    ...note,
-    detect: unknowns.accessRevoked,
-    forStop: { blocks: 'any', clause: 'the exporter has lost an ACL on the cluster that its checks relied on' },
   },
   starting: { ...unknown, detect: unknowns.starting, withoutBrokers: true, forStop: { coveredBy: 'metadata' } },
   outage_unresolved: {
@@ -1152,14 +892,6 @@ export const faultKinds = {
     runbook: 'KafkaBrokerDegraded',
     forStop: { blocks: 'other_brokers', clause: 'a request of the canary is unanswered' },
   },
-  /** A warning and not `unknown`, because it lasts for a day and must not hide other warnings from the headline. */
-  groups_unlisted: {
-    detect: unknowns.groupsUnlisted,
-    severity: 'warning',
-    shows: 'text',
-    runbook: 'KafkaHaSourceStale',
-    forStop: { harmless: 'no premise needs the list of groups' },
-  },
   // The next two kinds are notes, because a permanent cause must not hide warnings from the headline.
   stalls_unwatched: {
     ...note,
@@ -1193,8 +925,18 @@ export const faultKinds = {
   },
 } as const satisfies Record<string, Row>
 
-export type FaultKinds = typeof faultKinds
+export type FaultKinds = typeof coreKinds & CheckFaults
+
+export const faultKinds = withCheckRows<Row>(
+  coreKinds,
+  { order: 'fault', usual: 'blind' },
+  (fault) => fault,
+) as FaultKinds
+
 export type FaultKind = keyof FaultKinds
+
+/** Leaves out the kinds that checks declare, and so word themselves. */
+export type OfCore<Kind extends FaultKind> = Exclude<Kind, keyof CheckFaults>
 
 /** The kinds whose row has the given columns. */
 export type KindWith<Columns> = { [Kind in FaultKind]: FaultKinds[Kind] extends Columns ? Kind : never }[FaultKind]

@@ -3,7 +3,6 @@
  * uncertain.
  */
 import { probeResponsesOf, respondingAddresses } from '../../../model/facts/liveness.ts'
-import { metadataFetchOf } from '../../subjects/brokers/fetches.ts'
 import { settledCount, type DisagreementKind } from '../../subjects/disagreements.ts'
 import {
   areViewsSettled,
@@ -15,7 +14,7 @@ import {
 } from '../../questions/quorum/controller-response.ts'
 import { quorumProofs } from '../../questions/quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
-import { present, presentWith, type Detection } from './fault.ts'
+import { presentWith, type Detection } from './fault.ts'
 
 export interface UnresponsiveController {
   /** undefined if the controller is not identified. */
@@ -42,15 +41,6 @@ export function controllerUnresponsive(situation: Situation): readonly Detection
     quorumProofs(situation).some((proof) => proof.state === 'lost' || (proof.state === 'unknown' && proof.isSuspect))
   if (isExplained) return []
   return presentWith({ id: identifiedController(situation), mayBeHybrid: mayBeHybrid(situation) })
-}
-
-/** A KRaft broker that does not fetch the metadata log would not learn that it has become a leader. */
-export function metadataNotFetched({ view, judgement }: Situation): readonly Detection[] {
-  if (judgement.mode !== 'kraft' || judgement.quorums.get('kraft')?.available !== true) return []
-  const brokers = [...judgement.brokers].flatMap(([id, { canTakeOver }]) =>
-    canTakeOver && metadataFetchOf(view, id) === 'stopped' ? [id] : [],
-  )
-  return brokers.length === 0 ? [] : [{ ...present, brokers }]
 }
 
 /** For each kind of disagreement, the fact that must confirm it before it is a fault, or why it is none. */

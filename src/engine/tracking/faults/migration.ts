@@ -1,5 +1,5 @@
 /** The problems of a migration, for the table of faults. */
-import type { Detection, FaultSubject } from './fault.ts'
+import type { Detection } from './fault.ts'
 import type { Situation } from '../../situation.ts'
 import { noMigration } from '../../subjects/migration/memory.ts'
 import { migrationOf } from '../../questions/migration/phase.ts'
@@ -11,6 +11,7 @@ import {
   type Row,
 } from '../../questions/migration/problems.ts'
 import { compareSettings } from '../../questions/migration/settings.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 export const withImpact =
   (impact: Row['impact']) =>

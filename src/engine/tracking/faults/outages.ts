@@ -125,11 +125,6 @@ export function recovered({ recoveredAlerts }: Situation): readonly Detection<re
   return presentWith(recoveredAlerts)
 }
 
-export function areAllPartitionsAvailable({ view, history, judgement: { health } }: Situation): boolean {
-  if (history.undecidedBrokers.size > 0) return false
-  return view.topology !== undefined && health?.leaderless === 0 && health.unreachableLeader === 0
-}
-
 /**
  * The severity of `cluster_unreachable`. It is `unknown` while a broker keeps its session, because that broker may be
  * serving clients although no broker answers the exporter.

@@ -101,12 +101,6 @@ export function inMaintenance(_: Situation, { maintenance }: FaultContext): read
   return isEmptyStop(maintenance) ? [] : [{ ...present, brokers: [...maintenance.brokers] }]
 }
 
-export function unneededQuorumLost(situation: Situation): readonly OfQuorum[] {
-  return [...situation.judgement.quorums].flatMap(([kind, { available }]) =>
-    available === false && !decidesFailover(situation, kind) ? [ofQuorum(kind)] : [],
-  )
-}
-
 /**
  * The controller changes that are tolerated within `electionWindowMs` in ZooKeeper mode. There the controller is a
  * broker, so a rolling restart of many brokers moves it many times.

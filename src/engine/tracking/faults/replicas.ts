@@ -1,13 +1,12 @@
 /** The faults that cost replicas without an outage: broken replication, throttles, catch-up and log directories. */
 import { rolesOf } from '../../questions/brokers/degraded-roles.ts'
 import type { DiskProblem } from '../../subjects/brokers/disk-problem.ts'
-import { hasCurrentReport } from '../../subjects/brokers/disks.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { unnamedOfflineDirs } from '../../questions/brokers/log-dirs.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
-import { present, presentIf, type FaultContext, type Detection, type FaultSubject } from './fault.ts'
-import type { Severity } from '../../records/faults.ts'
+import { present, presentIf, type FaultContext, type Detection, ofDisk } from './fault.ts'
+import type { Severity, FaultSubject } from '../../records/faults.ts'
 
 /** A broker whose request threads are all blocked no longer responds to probes, but is degraded rather than down. */
 export function isDegradedAndRunning({ judgement }: Situation, id: number): boolean {
@@ -61,11 +60,6 @@ export function neverWritable({ judgement: { health, replication }, conditions }
   return presentIf(health.state.includes(states.underMinIsr))
 }
 
-export function ofDisk(disk: DiskProblem): Detection<DiskProblem> {
-  const { broker, path } = disk
-  return { subject: { broker: String(broker), log_dir: path }, holds: true, brokers: [broker], detail: disk }
-}
-
 /**
  * Detects offline log directories. It leaves out a broker that is down, because the steps that start the broker already
  * repair its directory.
@@ -86,10 +80,6 @@ export function replicasOffline(situation: Situation): readonly Detection<DiskPr
   return unnamedOfflineDirs(situation).map(ofDisk)
 }
 
-export function isRemovedBroker({ view }: Situation, { broker }: FaultSubject): boolean {
-  return view.topology !== undefined && !view.knownBrokers.has(Number(broker))
-}
-
 /**
  * Whether the broker is registered and not fenced. Metadata omits a broker that lacks the exporter's listener
  * (`isHidden`), so such a broker counts as registered too.
@@ -97,17 +87,6 @@ export function isRemovedBroker({ view }: Situation, { broker }: FaultSubject): 
 export function isRegisteredBroker({ judgement }: Situation, { broker }: FaultSubject): boolean {
   const details = judgement.brokers.get(Number(broker))
   return details !== undefined && (details.isListed === true || details.isHidden) && !details.isFenced
-}
-
-export function areDisksKnown(situation: Situation, subject: FaultSubject): boolean {
-  const { view, history, judgement } = situation
-  const broker = Number(subject['broker'])
-  // Without the ACL, a broker responds with no directories.
-  const isRead =
-    (view.disks?.value.brokers.get(broker)?.length ?? 0) > 0 &&
-    hasCurrentReport(history.disks, broker) &&
-    judgement.brokers.get(broker)?.state !== 'down'
-  return (judgement.reachable === true && isRead) || isRemovedBroker(situation, subject)
 }
 
 /** A degraded broker is an outage if writes fail on the partitions that it leads. */

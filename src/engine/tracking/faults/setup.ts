@@ -1,13 +1,10 @@
-/** The faults of the setup: addresses that do not lead to the intended server, and a canary that cannot work. */
-import { canaryHosts, isUnused } from '../../../model/facts/canary-topic.ts'
+/** The faults of the setup: addresses that do not lead to the intended server. */
 import { chrootIn, type WrongChroot } from '../../../model/facts/znodes.ts'
 import type { AddressProblem } from '../../subjects/brokers/addresses.ts'
-import { canaryPartitions } from '../../subjects/canary/causes.ts'
-import type { CanaryVerdict } from '../../subjects/canary/canary.ts'
 import { missingMetadata, type MissingMetadata } from '../../questions/quorum/missing-metadata.ts'
-import { localLimitOf } from '../../questions/local-limit.ts'
 import type { Situation } from '../../situation.ts'
-import { presentWith, type Detection, type FaultSubject } from './fault.ts'
+import { presentWith, type Detection } from './fault.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 export function addressWrong(situation: Situation): readonly Detection<AddressProblem>[] {
   return situation.judgement.addresses.map((detail) => ({
@@ -72,68 +69,4 @@ function usesOtherChroot({ view }: Situation): boolean {
 
 function wrongControllers({ evidence, servers }: MissingMetadata): WrongQuorumAddress {
   return evidence === 'vanished' ? { is: 'lost_log' } : { is: 'other_controllers', addresses: servers }
-}
-
-export interface CanarySetupProblem {
-  readonly problem: NonNullable<CanaryVerdict['setupProblem']>
-  readonly topic: string
-  /** Kafka's reason for rejecting a write. */
-  readonly reason: string | undefined
-  /** Why the exporter failed to create or extend the topic. */
-  readonly creationProblem: string | undefined
-  /** The brokers that the topic has to cover. */
-  readonly brokers: readonly { readonly id: number; readonly rack: string | undefined }[]
-}
-
-export function canaryNotWorking(situation: Situation): readonly Detection<CanarySetupProblem>[] {
-  const { judgement, view, history } = situation
-  const { setupProblem: problem, topic = '' } = judgement.canary ?? {}
-  // The canary counts every failure on the exporter's side as `denied`, but no ACL lifts a local limit.
-  if (problem === undefined || (problem === 'denied' && localLimitOf(situation) !== undefined)) return []
-  const all = [...history.racks].map(([id, rack]) => ({ id, rack }))
-  const detail = {
-    problem,
-    topic,
-    reason: [...history.canary.writes.values()].find(({ last }) => last?.error === problem)?.last?.detail,
-    creationProblem: view.canary?.value.creationProblem,
-    brokers: history.topology === undefined ? all : canaryHosts(all, history.topology, topic),
-  }
-  return [{ subject: { problem }, holds: judgement.reachable === true || undefined, isShown: true, detail }]
-}
-
-/**
- * Whether the canary's results would show a setup problem. False if all writes fail, because a write that times out no
- * longer shows that problem.
- */
-export function hasCanaryResult({ judgement: { reachable, canary } }: Situation): boolean {
-  return reachable === true && canary !== undefined && (canary.verified.length > 0 || canary.failing.size === 0)
-}
-
-export interface Uncovered extends Pick<CanarySetupProblem, 'topic' | 'creationProblem'> {
-  readonly broker: number
-  readonly createsTopic: boolean
-  /** The partition that prefers the broker as its leader, and so needs only an election. undefined: there is none. */
-  readonly partition: number | undefined
-}
-
-/** A broker that clients may use leads no partition of the canary's topic. */
-export function canaryUncovered({ judgement: { canary }, view, history }: Situation): readonly Detection<Uncovered>[] {
-  if (canary === undefined || canary.setupProblem !== undefined || canary.uncovered.length === 0) return []
-  if (!view.service.hasPreferredLeaders) return []
-  const { topic } = canary
-  const partitions = canaryPartitions(history.topology, topic)
-  // A topic that was just created is not in the topology yet.
-  if (partitions.length === 0) return []
-  return canary.uncovered.flatMap((broker) => {
-    if (history.topology !== undefined && isUnused(history.topology, topic, broker)) return []
-    const { creationProblem, createsTopic = false } = view.canary?.value ?? {}
-    const partition = partitions.find(({ preferred }) => preferred === broker)?.partition
-    return presentWith({ topic, broker, partition, creationProblem, createsTopic })
-  })
-}
-
-/** The detail lists the configured addresses for whose brokers the creation of the canary's topic waits. */
-export function canaryWaiting({ view }: Situation): readonly Detection<readonly string[]>[] {
-  const addresses = view.canary?.value.awaitedAddresses ?? []
-  return addresses.length === 0 ? [] : presentWith(addresses)
 }

@@ -20,7 +20,6 @@ import { areLogEndsWithheld } from '../../questions/partitions/stalled-writes.ts
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import { quorumProofs, type QuorumProof } from '../../questions/quorum/proof.ts'
-import { oversizedResponses, type OversizedBrokers } from '../../questions/oversized-responses.ts'
 import { isClusterSeen } from '../../questions/freshness.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import { present, presentIf, presentWith, type Detection } from './fault.ts'
@@ -85,10 +84,6 @@ export function starting(situation: Watched): readonly Detection<'not_probed' | 
   return presentWith(situation.at.mono - situation.history.startedAt < justStartedMs ? 'exporter' : 'brokers')
 }
 
-export function accessRevoked({ history: { granted }, judgement: { access } }: Situation): readonly Detection[] {
-  return presentIf(granted.some((name) => (access[name] ?? 0) > 0))
-}
-
 export function overLimit({ sources }: Watched): readonly Detection<OverLimit>[] {
   return presentWith(sources.get('topology')?.overLimit)
 }
@@ -139,11 +134,6 @@ export const maxTimelyPartitions = 300_000
 export function tooLarge({ history }: Situation): readonly Detection<number>[] {
   const partitions = history.topology?.partitions.leader.length ?? 0
   return partitions > maxTimelyPartitions ? presentWith(partitions) : []
-}
-
-/** Some coordinators have too many groups to list, so the lag of those groups raises no alert. */
-export function groupsUnlisted(situation: Situation): readonly Detection<OversizedBrokers>[] {
-  return presentWith(oversizedResponses(situation).find(({ lists }) => lists === 'groups'))
 }
 
 const runningBrokers = ({ judgement }: Situation): readonly number[] =>

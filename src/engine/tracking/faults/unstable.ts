@@ -13,7 +13,8 @@ import {
 import { instabilityOf, pauseRule, type Instability } from '../../subjects/episodes/server-episodes.ts'
 import { maxStandstillMs } from '../../subjects/partitions/stalls.ts'
 import type { ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
-import type { Detection, FaultSubject } from './fault.ts'
+import type { Detection } from './fault.ts'
+import type { FaultSubject } from '../../records/faults.ts'
 
 export interface UnstableServer extends Pick<ServerLifecycle, 'kind' | 'id'>, Instability {}
 

@@ -8,6 +8,7 @@ import {
   type FixStep,
   type RiskReport,
   type RiskStatus,
+  withoutRepeats,
 } from '../../../answers/risks/report.ts'
 import { shellLines } from '../../../answers/risks/shell-lines.ts'
 import type { WebDeps } from '../contract.ts'
@@ -52,12 +53,6 @@ ${listCard('Checked', checked)}
 ${listCard('Not checked', unchecked)}
 </div>`
   return { title: 'Risks', css, body }
-}
-
-/** Leaves out the risk of expiring certificates if they have their own cards. The JSON keeps it. */
-function withoutRepeats(report: RiskReport): RiskReport {
-  if (!report.forecasts.some(({ resource }) => resource === 'certificate')) return report
-  return { ...report, risks: report.risks?.filter(({ kind }) => kind !== 'cluster certificate_expiring') }
 }
 
 function summaryOf({ forecasts, moreForecasts, risks }: RiskReport): HtmlValue {

@@ -1,5 +1,5 @@
 /** The results of the search field, for one cluster and for a fleet. */
-import { diagnosisLabels } from '../../../answers/status/group-diagnosis.ts'
+import { diagnosisLabels } from '../../../wording/group-diagnosis.ts'
 import type { GroupVerdict } from '../../../answers/status/groups.ts'
 import type { NodeOverview } from '../../../answers/status/overview-nodes.ts'
 import { search, type SearchKind, type SearchResult } from '../../../answers/topics/search.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { breachText } from '../../../../src/answers/status/group-diagnosis.ts'
+import { breachText } from '../../../../src/wording/group-diagnosis.ts'
 import { groupsJsonOf } from '../../../../src/answers/status/groups-json.ts'
 import { createParser } from '../../../../src/collect/logs/parse/line-parser.ts'
 import type { ParserSink } from '../../../../src/collect/logs/parse/parser.ts'

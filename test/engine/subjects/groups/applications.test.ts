@@ -1,9 +1,9 @@
 /** Plays whole applications, and checks the sequence of their diagnoses. */
 import { describe, expect, it } from 'vitest'
-import { breachText, commandsFor } from '../../../../src/answers/status/group-diagnosis.ts'
+import { breachText, commandsFor } from '../../../../src/wording/group-diagnosis.ts'
 import { wordingOf } from '../../../../src/answers/status/groups.ts'
 import { dataLossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
-import { groupBehind, hasGroupCaughtUp } from '../../../../src/engine/tracking/faults/group-breaches.ts'
+import { groupBehind, hasGroupCaughtUp } from '../../../../src/checks/group-limits/verdict.ts'
 import { Prng } from '../../../../testbed/helpers/prng.ts'
 import { backfill, changesOf, expiredGroup, partition, readInTurn, Story } from './story.ts'
 

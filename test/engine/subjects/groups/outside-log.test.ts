@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { commandsFor } from '../../../../src/answers/status/group-diagnosis.ts'
+import { commandsFor } from '../../../../src/wording/group-diagnosis.ts'
 import { wordingOf } from '../../../../src/answers/status/groups.ts'
 import { Story } from './story.ts'
 

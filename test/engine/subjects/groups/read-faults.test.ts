@@ -1,6 +1,6 @@
 /** A partition's fault explains only that partition. */
 import { describe, expect, it } from 'vitest'
-import { breachText } from '../../../../src/answers/status/group-diagnosis.ts'
+import { breachText } from '../../../../src/wording/group-diagnosis.ts'
 import { groupsJsonOf } from '../../../../src/answers/status/groups-json.ts'
 import { blockedGroups } from '../../../../src/engine/questions/groups/blocked.ts'
 import { lagBreaches } from '../../../../src/engine/questions/groups/breaches.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { breachText } from '../../../../src/answers/status/group-diagnosis.ts'
+import { breachText } from '../../../../src/wording/group-diagnosis.ts'
 import { wordingOf } from '../../../../src/answers/status/groups.ts'
 import { lagBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
 import { expiredGroup, Story } from './story.ts'

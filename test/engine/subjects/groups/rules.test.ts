@@ -1,6 +1,6 @@
 /** For each numbered rule, a group for which it holds, and a similar one for which it must not. */
 import { describe, expect, it } from 'vitest'
-import { commandsFor } from '../../../../src/answers/status/group-diagnosis.ts'
+import { commandsFor } from '../../../../src/wording/group-diagnosis.ts'
 import { membersJsonOf, type Group } from '../../../../src/model/facts/groups.ts'
 import { partition, Story } from './story.ts'
 

@@ -1,6 +1,6 @@
 /** Groups that leave records unread without having a lag, because they have no offset there. */
 import { describe, expect, it } from 'vitest'
-import { diagnosisText } from '../../../../src/answers/status/group-diagnosis.ts'
+import { diagnosisText } from '../../../../src/wording/group-diagnosis.ts'
 import type { Group } from '../../../../src/model/facts/groups.ts'
 import type { GroupLimit } from '../../../../src/model/settings/group-limits.ts'
 import { partition, Story } from './story.ts'

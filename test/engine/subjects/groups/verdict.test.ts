@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { matcherOf } from '../../../../src/model/settings/group-limits.ts'
 import { membersJsonOf } from '../../../../src/model/facts/groups.ts'
-import { breachText, commandsFor } from '../../../../src/answers/status/group-diagnosis.ts'
+import { breachText, commandsFor } from '../../../../src/wording/group-diagnosis.ts'
 import { groupsJsonOf } from '../../../../src/answers/status/groups-json.ts'
 import { wordingOf as groupWording } from '../../../../src/answers/status/groups.ts'
 import { LagHistory } from '../../../../src/answers/status/lag-history.ts'

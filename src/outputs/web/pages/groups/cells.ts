@@ -2,7 +2,7 @@
 import type { GroupLimit } from '../../../../model/settings/group-limits.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { atLeastText, durationText } from '../../../../model/text/text.ts'
-import { limitText } from '../../../../answers/status/group-diagnosis.ts'
+import { limitText } from '../../../../wording/group-diagnosis.ts'
 import { labelsOf, type GroupLevel, type Lag } from '../../../../answers/status/groups.ts'
 import { symbolOf } from '../layout.ts'
 import { numberText, unknownCell, type Column } from '../view-table.ts'

@@ -2,7 +2,7 @@
 import { pageOf } from '../../../../model/helpers/paging.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { count, durationText, truncate } from '../../../../model/text/text.ts'
-import { commandsFor, diagnosisLabels, memberText } from '../../../../answers/status/group-diagnosis.ts'
+import { commandsFor, diagnosisLabels, memberText } from '../../../../wording/group-diagnosis.ts'
 import {
   diagnosisTraits,
   exceeds,

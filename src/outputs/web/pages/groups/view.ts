@@ -3,7 +3,7 @@ import type { GroupLimit } from '../../../../model/settings/group-limits.ts'
 import { pageOf } from '../../../../model/helpers/paging.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { count, list, truncate } from '../../../../model/text/text.ts'
-import { limitText } from '../../../../answers/status/group-diagnosis.ts'
+import { limitText } from '../../../../wording/group-diagnosis.ts'
 import {
   entriesInUse,
   exceeds,

@@ -2,7 +2,7 @@
 import { joinHtml, markup, type Html } from '../../../../model/text/html.ts'
 import { durationText } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
-import { diagnosisLabels } from '../../../../answers/status/group-diagnosis.ts'
+import { diagnosisLabels } from '../../../../wording/group-diagnosis.ts'
 import { ageText, groupAlertsTitle, stalledRunbook } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { alertLabel } from '../groups/alerts.ts'
