@@ -169,9 +169,10 @@ export function isNetworkTestDue(gate: GateState, now: number): boolean {
 }
 
 function decideNew(gate: GateState, lane: LaneState, now: number, isFirstRisk: boolean): GateDecision {
-  const { holdsHandler, blocksWith, canWait } = lanes[lane.name]
-  if (!holdsHandler) return { action: 'send', reason: 'free' }
+  const { holdsHandler, blocksWith, canWait, asksAuthorizer } = lanes[lane.name]
   const taken = gate.lanes.filter(({ isTaken }) => isTaken)
+  if (asksAuthorizer && taken.length > 0) return withhold('related_lane')
+  if (!holdsHandler) return { action: 'send', reason: 'free' }
   if (taken.some(({ name }) => blocksWith?.includes(name))) return withhold('related_lane')
   // A Fetch can block a network thread, and with it the clients that share that thread.
   if (lane.name === 'records' && (taken.length > 0 || !looksHealthy(gate))) return withhold('risky_fetch')

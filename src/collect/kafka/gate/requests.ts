@@ -24,6 +24,7 @@ export type LaneName =
   | 'canary'
   | 'quorum'
   | 'reassignments'
+  | 'controller'
   | 'topics'
   | 'shares'
   | 'share_probe'
@@ -36,6 +37,11 @@ export interface LaneTraits {
    * they are not sent.
    */
   readonly blocksWith?: readonly LaneName[]
+  /**
+   * For a lane that holds no handler: a handler first asks the authorizer. So while another lane is taken, each of these
+   * requests might leave a handler in a hung authorizer, and none is sent.
+   */
+  readonly asksAuthorizer?: true
   /** The lane's values rarely change, so its requests wait while a repeat needs the last free request handler. */
   readonly canWait?: true
   /**
@@ -65,11 +71,12 @@ export const lanes: Readonly<Record<LaneName, LaneTraits>> = {
   canary: { holdsHandler: true },
   quorum: { holdsHandler: false, skipsPing: true },
   reassignments: { holdsHandler: false },
+  controller: { holdsHandler: false, asksAuthorizer: true },
   topics: { holdsHandler: false },
-  shares: { holdsHandler: false },
+  shares: { holdsHandler: false, asksAuthorizer: true },
   // This lane does not wait for a late response. The broker's own retries back off, so that response can come 15 s
   // after the coordinator has loaded.
-  share_probe: { holdsHandler: false, endsAtDeadline: true },
+  share_probe: { holdsHandler: false, asksAuthorizer: true, endsAtDeadline: true },
 }
 
 export interface Route {
@@ -182,7 +189,11 @@ const table: Readonly<Record<ApiName, Row>> = {
 
   // These wait for the controller in a queue without a size limit.
   DescribeQuorum: { route: { lane: 'quorum' }, bound: 'cluster' },
-  ListPartitionReassignments: { route: { lane: 'reassignments' }, bound: 'cluster' },
+  // A KRaft broker forwards the request before any authorization. In ZooKeeper mode, the controller itself gets it.
+  ListPartitionReassignments: {
+    route: (_, versions) => ({ lane: isKraftBroker(versions) ? 'reassignments' : 'controller' }),
+    bound: 'cluster',
+  },
 
   // The broker asks the share coordinators.
   DescribeShareGroupOffsets: {

@@ -280,6 +280,20 @@ describe('through an hour', () => {
     expect(handlers.maxHeld).toBeLessThanOrEqual(3)
   })
 
+  it.each([
+    ['3.9 with ZooKeeper', callOf('ListPartitionReassignments')],
+    ['4.2', shareOffsets],
+    ['4.2', shareProbe],
+  ] as const)(
+    'a hung authorizer of Kafka %s keeps one handler for a request that otherwise holds none (%#)',
+    async (release, call) => {
+      const calls = [callOf('ListGroups'), call]
+      const { cluster, broker, handlers } = await blockedAt(calls, release)
+      await pollForAnHour(cluster, broker, calls)
+      expect(handlers.held.filter(({ api }) => api === call.api)).toHaveLength(1)
+    },
+  )
+
   it.each(named(forwarded))('an unanswered %s is repeated only after the broker has expired it', async (_, call) => {
     const { cluster, broker } = await blockedAt([], '4.2')
     // A broker starts to process only the first request of each connection, so only that request's time is recorded.

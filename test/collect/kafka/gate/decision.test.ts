@@ -81,6 +81,9 @@ const rows: readonly Row[] = [
   ['configs before the first repeat', [configs, lost], {}, 5, 'send free'],
   ['groups while the second repeat needs the last handler', [idle('groups', { answeredAt: 0 }), once], {}, 20, 'send free'],
   ['a forwarded request', [idle('quorum'), ...threeTaken], sick, 5, 'send free'],
+  ["reassignments from ZooKeeper mode's controller, beside a taken lane", [idle('controller'), lost], {}, 5, 'withhold related_lane'],
+  ['the same beside requests that are only under way', [idle('controller'), ...twoBusy], {}, 5, 'send free'],
+  ['share groups beside a taken lane', [idle('shares'), taken('groups')], {}, 5, 'withhold related_lane'],
   ['the disk while offsets are blocked', [idle('disk'), lost], {}, 5, 'withhold related_lane'],
   ['a Fetch with a symptom', [idle('records')], sick, 5, 'withhold risky_fetch'],
 
