@@ -17,9 +17,12 @@ const authorized: readonly Requests[] = ['all-but-probes', 'Metadata']
 const groupsOfRequests: readonly Requests[] = [...authorized, 'all-topics']
 const apis: readonly Requests[] = [
   ...(['ListOffsets', 'ListOffsets', 'DescribeConfigs', 'DescribeLogDirs', 'Produce', 'Fetch'] as const),
-  ...(['ListGroups', 'OffsetFetch', 'DescribeQuorum', 'DescribeCluster', 'ListPartitionReassignments'] as const),
+  ...(['ListGroups', 'OffsetFetch', 'DescribeCluster'] as const),
 ]
-const drawRequests = (random: Prng): Requests => random.pick(random.chance(0.5) ? groupsOfRequests : apis)
+/** These wait for the controller without a handler, and block one only in an authorizer. */
+const forwarded: readonly Requests[] = ['DescribeQuorum', 'ListPartitionReassignments']
+const drawRequests = (random: Prng): Requests =>
+  random.pick(random.chance(0.5) ? groupsOfRequests : [...apis, ...forwarded])
 const drawDelay = (random: Prng): number => random.pick([500, 1_200, 2_000, 3_500, 6_000, 6_000, 12_000])
 
 const loss: Draw = (random, brokers) => [

@@ -5,6 +5,7 @@
 import { stopStories } from './stop-stories.ts'
 import type { Story } from './story.ts'
 import { reportStories } from './report-stories.ts'
+import { requestStories } from './request-stories.ts'
 import { startStories } from './start-stories.ts'
 import { variedStories } from './varied-stories.ts'
 
@@ -410,4 +411,5 @@ export const fixedStories: Readonly<Record<string, Story>> = {
   ...variedStories,
   ...reportStories,
   ...startStories,
+  ...requestStories,
 }

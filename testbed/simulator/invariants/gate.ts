@@ -17,13 +17,19 @@ const ofThisProcess = ({ cluster }: Truth, sent: readonly Sent[]): readonly Sent
 const isTest = ({ request }: Sent): boolean => request.api === 'Metadata' && requestedTopicCount(request) === 1
 const apisOf = (sent: readonly Sent[]): string => sent.map(({ request }) => request.api).join(', ')
 
+/** The manual allows one more each for a second fault, the test of the authorizer, and the list of reassignments. */
 export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Objection> {
   // A proxy's timeout only closes the connections of the requests that another fault has blocked.
   const faults =
     truth.sight.faults.filter((fault) => fault.do !== 'time-out-requests').length + truth.chronicle.injections.length
   for (const { broker, holding } of brokers) {
     const held = ofThisProcess(truth, holding).filter(({ request }) => isAmong('all-but-probes', request))
-    const limit = bounds.handlers + (faults > 1 ? 1 : 0) + (held.some(isTest) ? 1 : 0)
+    const extras = [
+      faults > 1,
+      held.some(isTest),
+      held.some(({ request }) => request.api === 'ListPartitionReassignments'),
+    ]
+    const limit = bounds.handlers + extras.filter(Boolean).length
     if (held.length > limit) yield ['too many handlers are held', `broker ${broker.id}: ${apisOf(held)}`]
   }
 }

@@ -31,17 +31,23 @@ const needs: Readonly<Record<string, readonly Broker['process'][]>> = {
   restart: ['running', 'stopping', 'paused'],
 }
 
+/** A firewall or a proxy that rejects the exporter's connections cannot be distinguished from a closed port. */
+const looksExited = (link: Broker['hiddenBy'] | undefined): boolean => link === 'refused' || link === 'closed'
+
 export function* stepsCanBeCarriedOut({ truth: { cluster, neverListed }, outputs }: Moment): Iterable<Objection> {
   for (const { action, kind, targets, text } of outputs.status.nextSteps) {
     for (const target of kind === 'topic' ? [] : targets) {
       if (kind !== 'broker' && cluster.setup.combined !== true) {
-        const isUp = cluster.voters[voterNumberOf(target) - 1]?.isUp === true
-        if (action === 'start' && isUp) yield ['start for a voter that is running', text]
+        const voter = cluster.voters[voterNumberOf(target) - 1]
+        if (action === 'start' && voter?.isUp === true && !looksExited(voter.hidden?.by))
+          yield ['start for a voter that is running', text]
         continue
       }
-      const { id, process, disk } = brokerOf(cluster, voterNumberOf(target))
+      const { id, process, disk, hasFreeHandler, hiddenSince, hiddenBy } = brokerOf(cluster, voterNumberOf(target))
+      const link = hiddenSince === undefined ? undefined : hiddenBy
+      if (action === 'start' && looksExited(link)) continue
       // docs/runbooks.md: `resume` is also for a process that is "stuck in garbage collection or disk I/O".
-      if (action === 'resume' && disk === 'hung' && process !== 'down') continue
+      if (action === 'resume' && (disk === 'hung' || !hasFreeHandler || link === 'hung') && process !== 'down') continue
       // No probe can be matched to such a broker, and the step adds what to do if its process still runs.
       if (action === 'start' && process === 'paused' && neverListed.has(id)) continue
       if (needs[action]?.includes(process) === false) yield [`${action} for a ${kind} that is ${process}`, text]

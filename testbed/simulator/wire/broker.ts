@@ -15,6 +15,8 @@ import type { Peer, Port } from './network.ts'
 
 /** The default of num.io.threads. */
 const handlerCount = 8
+/** A KRaft broker passes these on to the controller, so a fault blocks them there. */
+const forwarded: readonly unknown[] = ['DescribeQuorum', 'ListPartitionReassignments']
 
 /** A request of the exporter. `process` is when the process that sent it started. */
 export interface Sent {
@@ -65,7 +67,11 @@ export class BrokerServer {
 
   /** The requests that hold a handler. */
   get holding(): readonly Sent[] {
-    return [...this.#open].filter(({ takenAt, waiting }) => waiting?.holdsHandler ?? takenAt !== undefined)
+    const isForwarded = ({ api }: Request): boolean =>
+      this.#cluster.setup.mode !== 'zookeeper' && forwarded.includes(api)
+    return [...this.#open].filter(
+      ({ request, takenAt, waiting }) => waiting?.holdsHandler ?? (takenAt !== undefined && !isForwarded(request)),
+    )
   }
 
   /** Call after each step of the cluster. */

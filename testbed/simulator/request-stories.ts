@@ -1,0 +1,50 @@
+/** Regression stories with lost, slow and blocked requests. Each ends as soon as all values are fresh again. */
+import type { Setup, Story, TimedAct } from './story.ts'
+
+const all = [1, 2, 3]
+
+function story(mode: Setup['mode'], faults: readonly TimedAct[], seconds: number): Story {
+  return {
+    setup: { mode, brokers: 3, topics: [{ name: 'orders', replicas: '123 231 312', minIsr: 2 }] },
+    acts: [...faults, { after: seconds, do: 'heal' }, { after: 400, do: 'wait-until-fresh' }],
+  }
+}
+
+export const requestStories: Readonly<Record<string, Story>> = {
+  /** The exporter stayed blind after the fault. */
+  'proxy-closes-large-responses': story(
+    'kraft',
+    [{ after: 8, do: 'lose-requests', brokers: all, requests: 'all-topics', closesAfterMs: 2_000 }],
+    30,
+  ),
+  /** Each renewal of metadata, and each request for the reassignments, left another handler in the authorizer. */
+  'authorizer-hangs': story(
+    'zookeeper',
+    [{ after: 8, do: 'block-requests', brokers: all, requests: 'all-but-probes' }],
+    330,
+  ),
+  /** The status said "Serving" for over a minute. */
+  'slow-brokers-hang': story(
+    'zookeeper',
+    [
+      { after: 8, do: 'slow-requests', brokers: all, requests: 'all', ms: 6_000 },
+      { after: 50, do: 'take-handlers', brokers: all, count: 8 },
+    ],
+    35,
+  ),
+  /** The first step was about the slow broker. */
+  'crash-beside-slow-broker': story(
+    'kraft',
+    [
+      { after: 8, do: 'slow-requests', brokers: [1], requests: 'all', ms: 1_200 },
+      { after: 35, do: 'kill', broker: 2 },
+    ],
+    20,
+  ),
+  overload: story('kraft', [{ after: 8, do: 'slow-requests', brokers: all, requests: 'all', ms: 3_500 }], 90),
+  'one-lost-request': story(
+    'kraft',
+    [{ after: 8, do: 'lose-requests', brokers: [1], requests: 'ListOffsets', times: 1 }],
+    20,
+  ),
+}
