@@ -28,7 +28,10 @@ export class Chronicle {
   readonly failures: (Mutable<Period> & { readonly partition: Partition })[] = []
   /** The seconds in which a partition got another leader, or its ISR lost a member. */
   readonly failovers: number[] = []
-  /** The servers that have exited between a start and their first response. A kill then looks like a failed start. */
+  /**
+   * The servers that have exited between a start and their first response, or just after a second process had failed
+   * to start (docs/blind-spots.md). A kill then looks like a failed start.
+   */
   readonly failedStarts = new Set<string>()
   /**
    * The seconds in which a broker was not registered and had no replicas but the canary's. Nothing distinguishes such a
@@ -124,7 +127,8 @@ export class Chronicle {
     for (const broker of cluster.brokers) this.#noteResponse(cluster, broker)
     for (const { id } of cluster.brokers.filter((broker) => seemsRemoved(cluster, broker)))
       this.seemedRemoved.push({ id, at: now })
-    for (const { id } of this.#starting.filter(({ process }) => process === 'down'))
+    const secondProcesses = cluster.brokers.filter((broker) => followsSecondProcess(cluster, broker))
+    for (const { id } of [...this.#starting, ...secondProcesses].filter(({ process }) => process === 'down'))
       for (const name of namesOf(cluster, id)) this.failedStarts.add(name)
     this.#starting = cluster.brokers.filter(({ process, servesFrom }) => process === 'starting' || now < servesFrom)
     if (cluster.partitions.some((partition) => this.#hasFailedOver(partition))) this.failovers.push(now)
@@ -251,4 +255,9 @@ function* impairmentsOf(cluster: Cluster, broker: Broker): Iterable<Fault> {
     yield ['failed disk', [name], showsIf((p) => p.replicas.includes(id) && isOnFailedDisk(broker, p))]
   for (const leader of blockedFrom)
     yield ['network', [name, `broker ${leader}`], showsIf((p) => p.leader === leader && waitsForIt(p))]
+}
+
+function followsSecondProcess({ lifeEvents }: Cluster, { id, since }: Broker): boolean {
+  const line = lifeEvents.findLast(({ broker, what }) => broker === id && what === 'second-process')
+  return line !== undefined && since - line.at <= bounds.logLineMs + bounds.shutdownMs
 }
