@@ -8,7 +8,7 @@ import type { Moment, Objection } from './invariant.ts'
 import { nameOf, serversIn } from './report.ts'
 
 const starting = /(?:is|are|still|been) starting|(?:\(|: )starting\b/
-/** The words for the errors of sources/logs.ts. */
+/** The words for the errors of wire/logs.ts. */
 const loggedCause = /cannot start|out of memory|lost\+found|\.lock|already in use|Acceptors/i
 const crashLoop = /repeated failures/
 
@@ -18,7 +18,7 @@ const rowOf = ({ brokers }: Outputs, id: number): string | undefined => brokers.
 /** The first clause that has these words and names the broker. */
 function clauseAbout(id: number, words: RegExp, texts: readonly string[]): string | undefined {
   return texts
-    .flatMap((text) => text.split(/[.;] |\n/))
+    .flatMap((text) => text.split(/[.;] |, and |\n/))
     .find((clause) => words.test(clause) && serversIn(clause).some((server) => nameOf(server) === `broker ${id}`))
 }
 
