@@ -24,6 +24,7 @@ const common: Newest = {
   Fetch: 17,
   ListOffsets: 9,
   OffsetForLeaderEpoch: 4,
+  DescribeCluster: 1,
   DescribeConfigs: 4,
   DescribeLogDirs: 4,
   ListPartitionReassignments: 0,
@@ -31,7 +32,7 @@ const common: Newest = {
   OffsetFetch: 9,
   DescribeGroups: 5,
 }
-const kraft: Newest = { ...common, DescribeQuorum: 2, DescribeCluster: 1, DescribeTopicPartitions: 0 }
+const kraft: Newest = { ...common, DescribeQuorum: 2, DescribeTopicPartitions: 0 }
 const newGroups: Newest = {
   ConsumerGroupDescribe: 1,
   ShareGroupDescribe: 1,
@@ -44,9 +45,12 @@ const newest: Readonly<Record<Setup['mode'], Newest>> = {
   elr: { ...kraft, ...newGroups, DescribeCluster: 2, ListOffsets: 10 },
 }
 
+/** The exporter never sends LeaderAndIsr, but recognizes ZooKeeper mode by it. */
+const leaderAndIsrVersions: Versions = { 4: [0, 7] }
+
 function versionsOf(mode: Setup['mode']): Versions {
   const offered = Object.entries(newest[mode]).map(([api, max]) => [apiKeys[api as ApiName], [0, max]] as const)
-  return { ...saslVersions, ...Object.fromEntries(offered) }
+  return { ...saslVersions, ...(mode === 'zookeeper' && leaderAndIsrVersions), ...Object.fromEntries(offered) }
 }
 
 export const apis: Readonly<Partial<Record<ApiName, Api>>> = {
