@@ -40,7 +40,6 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     harm: onBuild('testbed/trials/harm/main.ts', "whether the exporter's requests hold a broker's threads"),
     repair: onBuild('testbed/trials/repair/main.ts', 'an operator follows each step at once'),
     disks: onBuild('testbed/trials/disks/main.ts', 'disks that fill up, or only seem to'),
-    'disk-months': onSource('testbed/trials/disk-months/main.ts', 'false alarms of the disk forecast, on a model'),
     'bad-links': onBuild('testbed/trials/bad-links/main.ts', 'links that flap or lose packets'),
     'early-warnings': onBuild(
       'testbed/trials/early-warnings/main.ts',

@@ -2,4 +2,6 @@
 import { runBundled } from './bundle.ts'
 import { onWire } from './wire/platform/plugin.ts'
 
-process.exitCode = await runBundled('main.ts', [], [onWire])
+const isMonths = process.argv.some((flag) => flag.startsWith('--months'))
+
+process.exitCode = await (isMonths ? runBundled('months/main.ts') : runBundled('main.ts', [], [onWire]))

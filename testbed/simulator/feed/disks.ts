@@ -3,7 +3,7 @@ import { ContentSums } from '../../../src/collect/sources/log-dir-contents.ts'
 import { SizeSums } from '../../../src/collect/sources/size-sums.ts'
 import type { Disks, LogDir } from '../../../src/model/facts/disks.ts'
 import type { Partitions } from '../../../src/model/facts/topology.ts'
-import type { Cluster } from '../kafka/cluster.ts'
+import type { Cluster, Partition } from '../kafka/cluster.ts'
 import { logDirectoriesOf, type LogDirectory } from '../kafka/volumes.ts'
 import { responds } from './brokers.ts'
 
@@ -25,8 +25,10 @@ function summed({ path, isOnline, totalBytes, usableBytes, replicas }: LogDirect
 
 export function disksOf(cluster: Cluster, partitions: Partitions): Disks {
   const [sums, contents, brokers] = [new SizeSums(partitions), new ContentSums(partitions), new Map<number, LogDir[]>()]
+  const held = cluster.brokers.map((): Partition[] => [])
+  for (const partition of cluster.partitions) for (const id of partition.replicas) held[id - 1]?.push(partition)
   for (const broker of cluster.brokers.filter((each) => responds(cluster, each))) {
-    const directories = logDirectoriesOf(cluster, broker)
+    const directories = logDirectoriesOf(cluster, broker, held[broker.id - 1])
     const lists = directories.map(listed)
     brokers.set(broker.id, directories.map(summed))
     for (const slices of [sums.add(broker.id, lists), contents.add(broker.id, lists)]) Array.from(slices)

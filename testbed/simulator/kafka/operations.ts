@@ -16,7 +16,7 @@ const operations: Readonly<Record<Operation['do'], true>> = {
   'set-replication-factor': true,
 }
 
-export function isOperation(act: Act): act is Operation {
+export function isOperation(act: { readonly do: string }): act is Operation {
   return act.do in operations
 }
 

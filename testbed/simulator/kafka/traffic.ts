@@ -80,7 +80,7 @@ export function bytesPerSecondOf({ writes, isEven, seed = 0 }: Load, now: number
   return isEven === true ? rate : rate * factorOf(seed, minute, 0.2)
 }
 
-/** The producers of one topic. All of its partitions share this object, and a change replaces it. */
+/** The producers of one topic. A change replaces the object, so that forks can share it. */
 export interface Producers {
   readonly load: Load | undefined
   /** Each partition's share of the traffic. */

@@ -26,11 +26,18 @@ function usedBytes(partition: Partition, id: number): number {
   return replicaBytes(partition, id) + partition.log.deleted * recordBytesOf(partition.producers.load)
 }
 
-/** A broker has one directory if the setup has `volumeBytes`. Otherwise a second one holds the odd partitions. */
-export function logDirectoriesOf({ setup, partitions }: Cluster, broker: Broker): readonly LogDirectory[] {
+/**
+ * A broker has one directory if the setup has `volumeBytes`. Otherwise a second one holds the odd partitions. A caller
+ * that knows the broker's partitions passes them as `candidates`, which saves a search of all.
+ */
+export function logDirectoriesOf(
+  cluster: Cluster,
+  broker: Broker,
+  candidates = cluster.partitions,
+): readonly LogDirectory[] {
   const { id, volumeBytes: totalBytes = spaciousBytes, otherBytes } = broker
-  const own = partitions.filter(({ replicas }) => replicas.includes(id))
-  const paths = setup.volumeBytes === undefined ? ['/a', '/b'] : ['/data']
+  const own = candidates.filter(({ replicas }) => replicas.includes(id))
+  const paths = cluster.setup.volumeBytes === undefined ? ['/a', '/b'] : ['/data']
   return paths.map((path, i) => {
     const held = own.filter((partition) => partition.index % paths.length === i && !isOnFailedDisk(broker, partition))
     const used = held.reduce((sum, partition) => sum + usedBytes(partition, id), otherBytes)
@@ -56,4 +63,10 @@ export function brokersWithFullVolume(cluster: Cluster): readonly Broker[] {
   if (cluster.setup.volumeBytes === undefined) return []
   const used = usedBytesOf(cluster)
   return cluster.brokers.filter(({ volumeBytes = Infinity }, i) => (used[i] ?? 0) >= volumeBytes)
+}
+
+/** A runaway producer writes this much to the topic, until another call ends the flood with a rate of 0. */
+export function flood({ partitions }: Cluster, topic: string, floodBytesPerSecond: number): void {
+  for (const partition of partitions)
+    if (partition.topic === topic) partition.producers = { ...partition.producers, floodBytesPerSecond }
 }
