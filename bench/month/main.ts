@@ -7,16 +7,14 @@ import { parseArgs } from 'node:util'
 import { stateSizesOf, type StateSizes } from '../soak/state-sizes.ts'
 import { judgeTrends, resourceMeasures, type Measure, type Resources } from '../soak/trends.ts'
 import type { Setup } from '../../testbed/simulator/story.ts'
-import { calmSeconds, Days } from './days.ts'
-import { setupOf } from './plan.ts'
+import { Days } from './days.ts'
+import { monthOf } from './plan.ts'
 
 const help = `Runs one store with its incidents, journal, alerts, turns, scrapes and state file on the simulator's clock. Each day has two
-faults and a rolling restart, and every second hour new topics and groups. Exits with 1 if an invariant is violated on any day, or if heap,
+faults and a rolling restart, and every second hour new topics and groups. Exits with 1 if a day does not end healthy with its incidents and alerts, or if heap,
 handles, series or the state file grow in the last sixth of the run.
 
-The faults, the restarts and the first ${calmSeconds} s of every second hour are played, about 11 minutes a day; while nothing changes in a fault or
-a restart, the exporter sees every fourth second. Then both clocks jump ahead, which the exporter records as time not
-observed. The sources are simulated, so handles are only timers and file requests: bench/soak.ts covers sockets.
+The model feeds the engine directly, and seldom while nothing happens. So handles are only timers and file requests: bench/soak.ts covers sockets.
 
   npm run bench -- month [--days N] [--mode zookeeper|kraft|elr]
 
@@ -48,15 +46,15 @@ async function resources(): Promise<Resources> {
 }
 
 async function run(dayCount: number, mode: Setup['mode'], stateFile: string): Promise<boolean> {
-  const days = new Days(setupOf(mode), stateFile)
-  const { exporter, findings } = days
+  const days = new Days(monthOf(mode, dayCount), stateFile)
+  const { findings } = days
   const samples: Sample[] = []
   for (let day = 0; day < dayCount; day++) {
     await days.play(day)
-    samples.push({ series: await exporter.scrape(), state: stateSizesOf([stateFile]), ...(await resources()) })
+    samples.push({ series: await days.scrape(), state: stateSizesOf([stateFile]), ...(await resources()) })
     console.error(`day ${day + 1}: ${findings.at(-1) ?? 'no finding'}`)
   }
-  const counts = Object.entries({ ...days.counts, 'journal entries': exporter.journalEntries })
+  const counts = Object.entries(days.counts)
   const { user, system } = process.cpuUsage()
   const trends = judgeTrends(measures, samples)
   const passed = trends.passed && findings.length === 0

@@ -1,62 +1,54 @@
 /** The cluster of bench/month.ts, and what happens to it each day. */
-import type { Setup, TimedAct, TopicSetup } from '../../testbed/simulator/story.ts'
+import { dayMs, hourMs } from '../../testbed/simulator/kafka/traffic.ts'
+import type { Event, Month, TimedEvent } from '../../testbed/simulator/months/month.ts'
 
-export function setupOf(mode: Setup['mode']): Setup {
-  const topics = ['__consumer_offsets', 'orders'].map((name) => ({ name, replicas: '123 231 312', minIsr: 2 }))
-  return { mode, brokers: 3, topics, canary: true }
-}
+export const faultsPerDay = 2
+/** A fault lasts until its alerts fire. */
+const faultMs = 75_000
 
-export const churnPrefix = 'job-'
+const timed = (at: number, events: readonly Event[]): TimedEvent[] => events.map((event) => ({ ...event, at }))
 
-/**
- * The short-lived topics of one hour, which exist until the next jump of the clock. Their names all have the same
- * length, so that they do not make the state file grow.
- */
-export function topicsOfHour(hour: number): readonly TopicSetup[] {
-  const name = `${churnPrefix}${String(hour).padStart(6, '0')}`
-  return ['123', '231', '312'].map((replicas) => ({ name: `${name}-${replicas}`, replicas, minIsr: 2 }))
-}
-
-export interface DailyStory {
-  readonly name: string
-  readonly hour: number
-  readonly isFault: boolean
-  readonly acts: readonly TimedAct[]
-}
-
-/** The end of each story. The waits let a fault last until its alerts fire, and the story until they have resolved. */
-const repair: readonly TimedAct[] = [
-  { after: 75, do: 'heal' },
-  { after: 20, do: 'elect-preferred' },
-  { after: 120, do: 'wait' },
-]
-
-export function storiesOf(day: number): readonly DailyStory[] {
-  const [broker, other] = [1 + (day % 3), 1 + ((day + 1) % 3)]
-  const fault = (name: string, hour: number, ...acts: TimedAct[]): DailyStory => ({
-    name,
-    hour,
-    isFault: true,
-    acts: [...acts, ...repair],
+/** Three topics, each with a group. Their names all have the same length, so that they do not make the state file grow. */
+function shortLived(hour: number): readonly TimedEvent[] {
+  return ['123', '231', '312'].flatMap((replicas) => {
+    const name = `job-${String(hour).padStart(6, '0')}-${replicas}`
+    const reader = { name: `readers-of-${name}`, topics: [name], type: 'classic', commitEvery: 5 } as const
+    return [
+      ...timed(hour * hourMs, [
+        { do: 'add-topic', setup: { name, replicas, minIsr: 2 } },
+        { do: 'add-application', setup: reader },
+      ]),
+      ...timed((hour + 2) * hourMs, [{ do: 'delete-topic', topic: name }]),
+    ]
   })
-  const roll: readonly TimedAct[] = [
-    { after: 1, do: 'roll', brokers: [1, 2, 3], downSeconds: 5 },
-    { after: 90, do: 'elect-preferred' },
-    { after: 15, do: 'wait' },
-  ]
+}
+
+function eventsOf(day: number): readonly TimedEvent[] {
+  const two = [1 + (day % 3), 1 + ((day + 1) % 3)]
+  const one = two.slice(0, 1)
+  const at = (hour: number): number => day * dayMs + (hour + 0.5) * hourMs
+  const fault = (hour: number, ids: readonly number[], eventOf: (id: number, isRepair: boolean) => Event) =>
+    [false, true].flatMap((isRepair) =>
+      timed(
+        at(hour) + (isRepair ? faultMs : 0),
+        ids.map((id) => eventOf(id, isRepair)),
+      ),
+    )
   const faults = [
-    fault('a killed broker', 2, { after: 1, do: 'kill', broker }),
-    fault('a paused broker', 6, { after: 1, do: 'pause', broker }),
-    fault('two killed brokers', 14, { after: 1, do: 'kill', broker }, { after: 5, do: 'kill', broker: other }),
-    fault(
-      'a lost quorum',
-      18,
-      { after: 1, do: 'kill-voter', voter: broker },
-      { after: 5, do: 'kill-voter', voter: other },
-    ),
+    fault(2, one, (broker, isRepair) => ({ do: isRepair ? 'start' : 'kill', broker })),
+    fault(6, one, (broker, isRepair) => ({ do: isRepair ? 'start' : 'pause', broker })),
+    fault(14, two, (broker, isRepair) => ({ do: isRepair ? 'start' : 'kill', broker })),
+    fault(18, two, (voter, isRepair) => ({ do: isRepair ? 'start-voter' : 'kill-voter', voter })),
   ]
   return [
-    ...faults.filter((_, i) => i % 2 === day % 2),
-    { name: 'a rolling restart', hour: 10, isFault: false, acts: roll },
+    ...faults.filter((_, i) => i % 2 === day % 2).flat(),
+    { at: at(10), do: 'roll', brokers: [1, 2, 3], downSeconds: 5 },
+    ...Array.from({ length: 12 }, (_, i) => shortLived(24 * day + 2 * i)).flat(),
   ]
+}
+
+export function monthOf(mode: Month['mode'], days: number): Month {
+  const topics = [{ name: 'orders', replicas: '123 231 312', minIsr: 2 }]
+  const events = Array.from({ length: days }, (_, day) => eventsOf(day)).flat()
+  return { mode, brokers: 3, days, peakShare: 0.5, workloads: [{ name: 'plan', topics, events }] }
 }
