@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 import { AvailabilityWatch } from '../testbed/scenes/availability-watch.ts'
 import { depsOf } from '../testbed/scenes/page-scenes.ts'
-import { SimulatedCluster } from '../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../testbed/scenes/cluster-scene.ts'
 import { formatTable, median } from './figures.ts'
 import { startTimedServer } from './timed-server.ts'
 
@@ -49,7 +49,7 @@ function worstHistory(names: readonly string[]): AvailabilityWatch {
 
 async function bench(partitions: number, requests: number): Promise<void> {
   const names = Array.from({ length: partitions / 6 }, (_, index) => `events.of.tenant-${index}`)
-  const cluster = new SimulatedCluster({ brokers: 12, topics: Object.fromEntries(names.map((name) => [name, 6])) })
+  const cluster = new ClusterScene({ brokers: 12, topics: Object.fromEntries(names.map((name) => [name, 6])) })
   const deps = depsOf(cluster.store)
   cluster.run(4)
   const watch = worstHistory(names)

@@ -1,7 +1,7 @@
 /** Simulated clusters of one size in different shapes, each of which makes another part of the work the largest. */
 import type { Groups } from '../../src/model/facts/groups.ts'
 import { groupsOf } from '../../testbed/scenes/consumer-groups.ts'
-import { SimulatedCluster } from '../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../testbed/scenes/cluster-scene.ts'
 
 interface Shape {
   readonly topicSize: number
@@ -20,7 +20,7 @@ export const shapes = {
 } satisfies Record<string, (partitions: number) => Shape>
 
 export interface ShapedCluster {
-  readonly cluster: SimulatedCluster
+  readonly cluster: ClusterScene
   /** One of its topics, and a group that reads it. */
   readonly topic: string
   readonly group: string
@@ -32,7 +32,7 @@ export function shapedCluster(partitions: number, { topicSize, groups, prefix = 
   const groupId = (index: number): string => `${prefix}service-${index}`
   const names = Array.from({ length: partitions / topicSize }, (_, index) => topicName(index))
   const brokers = partitions < 60_000 ? 12 : 60
-  const cluster = new SimulatedCluster({ brokers, topics: Object.fromEntries(names.map((name) => [name, topicSize])) })
+  const cluster = new ClusterScene({ brokers, topics: Object.fromEntries(names.map((name) => [name, topicSize])) })
   const specs = Array.from({ length: groups }, (_, index) => {
     const broker = (index % brokers) + 1
     // The fixture does not change, so the records are dated ahead, and never grow old.

@@ -5,7 +5,7 @@ import type { WebDeps } from '../../src/outputs/web/contract.ts'
 import type { FleetCluster, FleetDeps } from '../../src/outputs/web/fleet-contract.ts'
 import { CONTENT_TYPE, depsWith } from './web-deps.ts'
 import { depsOf, pageScenes } from './page-scenes.ts'
-import { SimulatedCluster } from './simulated-cluster.ts'
+import { ClusterScene } from './cluster-scene.ts'
 import { TestStore } from './state.ts'
 
 export function member(name: string, deps: Partial<FleetCluster> = {}): FleetCluster {
@@ -58,7 +58,7 @@ export function playedMember(
   earlier: readonly Earlier[] = [],
   calmSeconds = 20,
 ) {
-  const cluster = new SimulatedCluster({ brokers })
+  const cluster = new ClusterScene({ brokers })
   const deps = depsOf(cluster.store, name)
   pageScenes[scene](cluster.run(calmSeconds))
   return member(name, withEarlierHours(deps, earlier))

@@ -8,7 +8,7 @@ import { IncidentLog } from '../../src/answers/incidents/incident-log.ts'
 import { ChangeLog } from '../../src/answers/status/changes.ts'
 import type { WebDeps } from '../../src/outputs/web/contract.ts'
 import { depsWith } from './web-deps.ts'
-import { SimulatedCluster, type ClusterSize } from './simulated-cluster.ts'
+import { ClusterScene, type ClusterSize } from './cluster-scene.ts'
 import type { TestStore } from './state.ts'
 
 const manual = readManual(new URL('../../docs/', import.meta.url))
@@ -28,7 +28,7 @@ export function depsOf({ store }: TestStore, name = 'payments'): WebDeps {
   })
 }
 
-type Play = (cluster: SimulatedCluster) => unknown
+type Play = (cluster: ClusterScene) => unknown
 
 export const pageScenes = {
   calm: () => undefined,
@@ -45,7 +45,7 @@ export const pageScenes = {
       .run(120),
 } as const satisfies Record<string, Play>
 
-function goDown(cluster: SimulatedCluster): SimulatedCluster {
+function goDown(cluster: ClusterScene): ClusterScene {
   return cluster
     .kill(1)
     .run(30)
@@ -56,14 +56,14 @@ function goDown(cluster: SimulatedCluster): SimulatedCluster {
 
 /** Plays a scene on a cluster that has been healthy for `calmSeconds`. */
 export function played(play: Play, size: ClusterSize, calmSeconds = 20): WebDeps {
-  const cluster = new SimulatedCluster(size)
+  const cluster = new ClusterScene(size)
   const deps = depsOf(cluster.store)
   play(cluster.run(calmSeconds))
   return deps
 }
 
 export interface HugeCluster {
-  readonly cluster: SimulatedCluster
+  readonly cluster: ClusterScene
   readonly deps: WebDeps
 }
 
@@ -73,7 +73,7 @@ export const brokersOfAThird = 35
 /** 100 healthy brokers and 100,000 partitions in `topics` topics. */
 export function hugeCluster(topics: number): HugeCluster {
   const sizes = Array.from({ length: topics }, (_, index) => [`events.of.tenant-${index}`, 100_000 / topics] as const)
-  const cluster = new SimulatedCluster({ brokers: 100, topics: Object.fromEntries(sizes) })
+  const cluster = new ClusterScene({ brokers: 100, topics: Object.fromEntries(sizes) })
   const deps = depsOf(cluster.store)
   return { cluster: cluster.run(4), deps }
 }

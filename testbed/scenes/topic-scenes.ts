@@ -1,7 +1,7 @@
 /** The clusters on which the pages of topics and the search are tested and measured. */
 import { groupsOf, type GroupSpec } from './consumer-groups.ts'
 import { depsOf, type HugeCluster } from './page-scenes.ts'
-import { SimulatedCluster } from './simulated-cluster.ts'
+import { ClusterScene } from './cluster-scene.ts'
 
 /** Names that break a careless URL or page. Kafka allows only the first two and the last, but other services allow more. */
 export const awkwardNames = [
@@ -27,7 +27,7 @@ export function withReaders(
   topics: Readonly<Record<string, number>>,
   readers: Readonly<Record<string, string>>,
 ): HugeCluster {
-  const cluster = new SimulatedCluster({ brokers: 4, topics })
+  const cluster = new ClusterScene({ brokers: 4, topics })
   const specs = Object.entries(readers).map(([id, topic]) => ({ id, offsets: reading(topic, topics[topic] ?? 0, 1) }))
   cluster.reportGroups(groupsOf(specs, cluster.store.now.mono))
   const deps = depsOf(cluster.store)
@@ -65,7 +65,7 @@ export function manyTopics(partitions: number): HugeCluster {
     { length: (partitions - large) / 10 },
     (_, index) => [`events.of.tenant-${index}`, 10] as const,
   )
-  const cluster = new SimulatedCluster({ brokers, topics: { [largeTopic]: large, ...Object.fromEntries(small) } })
+  const cluster = new ClusterScene({ brokers, topics: { [largeTopic]: large, ...Object.fromEntries(small) } })
   const specs = Array.from({ length: partitions / 10 }, (_, index) => {
     const coordinator = (index % brokers) + 1
     return { id: `service-${index}`, coordinator, offsets: reading(largeTopic, index === 7 ? large : 5, coordinator) }

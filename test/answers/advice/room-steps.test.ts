@@ -4,7 +4,7 @@ import { riskReportOf } from '../../../src/answers/risks/report.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
 import { brokersThatMayFill } from '../../../src/checks/disk-space/free-space.ts'
 import { faultsOf } from '../../../src/engine/tracking/faults/faults.ts'
-import { FillingDisks, flood, gib, steady, type Volumes } from '../../../testbed/scenes/filling-disks.ts'
+import { FillingDisks, flood, gib, steady, type Volumes } from '../../support/filling-disks.ts'
 import { answerTo, ask, outcome, take } from '../../../testbed/scenes/stops.ts'
 
 const status = ({ state }: FillingDisks) => statusOf(state, { version: '1', changes: [] })

@@ -29,8 +29,8 @@ import {
   up,
   type PartitionSpec,
 } from '../../../testbed/scenes/facts.ts'
-import { FillingDisks, flood, steady } from '../../../testbed/scenes/filling-disks.ts'
-import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { FillingDisks, flood, steady } from '../../support/filling-disks.ts'
+import { ClusterScene } from '../../../testbed/scenes/cluster-scene.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { answerTo, cluster, everywhere, on } from '../../../testbed/scenes/stops.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
@@ -87,7 +87,7 @@ const playedUntil = <Played extends { store: TestStore }>(
   }
 
 const replicating = () => Object.assign(new ReplicatingCluster(), { configs: configs({ t: 2 }) }).run(20)
-const simulated = () => new SimulatedCluster({ brokers: 3 }).run(20)
+const simulated = () => new ClusterScene({ brokers: 3 }).run(20)
 const withEnsemble = () => cluster().receives('zookeeper', ensemble(leads(2), follows(), follows()))
 const migrating = () =>
   new Scene().set({}).set({ flags: all(true), offset: -1, brokers: ['migration', 'migration', 'zookeeper'] })

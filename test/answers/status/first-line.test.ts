@@ -9,7 +9,7 @@ import { configs, down, liveness, offsets, topology, up } from '../../../testbed
 import { groupsOf } from '../../../testbed/scenes/consumer-groups.ts'
 import { pageScenes } from '../../../testbed/scenes/page-scenes.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
-import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../testbed/scenes/cluster-scene.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { all, answering, onBrokerHosts, running, statusIn, stepsIn } from '../../support/outages.ts'
 import { wordingOf } from '../../support/wording.ts'
@@ -19,7 +19,7 @@ it.each(Object.entries(scenes))('the first line has at most 45 words in the scen
 })
 
 it.each(Object.entries(pageScenes))('the first line has at most 45 words in the page scene %s', (_, play) => {
-  const cluster = new SimulatedCluster({ brokers: 3 }).run(4)
+  const cluster = new ClusterScene({ brokers: 3 }).run(4)
   play(cluster)
   expect(wordCount(verdictLine(statusIn(cluster.store)))).toBeLessThanOrEqual(45)
 })

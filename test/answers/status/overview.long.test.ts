@@ -33,8 +33,8 @@ describe('a node', () => {
     ['Broker 1', 'critical disk failed', 'a log directory is offline', failedDisk],
     ['Broker 3', 'warning catching up', 'its lag shrinks', () => behind(2_000)],
     ['Broker 3', 'warning out of sync', 'its lag stays the same', () => behind(100)],
-    ['Controller 1001', 'critical down', 'the controller was killed', () => sceneState('lost-quorum')],
-    ['Controller 1003', 'warning no quorum', 'it answers, but cannot work alone', () => sceneState('lost-quorum')],
+    ['Controller 101', 'critical down', 'the controller was killed', () => sceneState('lost-quorum')],
+    ['Controller 103', 'warning no quorum', 'it answers, but cannot work alone', () => sceneState('lost-quorum')],
     ['zk3:2181', 'warning not serving', 'ZooKeeper has no quorum', () => scenes['quorum-lost']().state],
   ])('%s is "%s": %s', (name, expected, _, state) => {
     const node = overviewNodes(state()).find((candidate) => candidate.name === name)
@@ -43,7 +43,7 @@ describe('a node', () => {
 
   it('has its rack, leaders, disk and write latency', () => {
     expect(overviewNodes(sceneState('calm'))[0]).toMatchObject({
-      rack: 'eu-1a',
+      rack: 'rack-1',
       leaders: 33,
       writeMs: 4,
       disk: { text: expect.stringMatching(/^disk 5[78] %$/) as string, hasProblem: false },

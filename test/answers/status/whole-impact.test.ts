@@ -6,7 +6,7 @@ import type { State } from '../../../src/engine/store.ts'
 import { writeStates } from '../../../src/engine/subjects/partitions/health.ts'
 import { affectedText } from '../../../src/outputs/alerts/affected.ts'
 import { dead, ensemble, follows, leads, notServing } from '../../../testbed/scenes/coordinators.ts'
-import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../testbed/scenes/cluster-scene.ts'
 import { all, onlyAnswering, rf3, running, statusIn } from '../../support/outages.ts'
 
 const spread = [rf3(1), rf3(2), rf3(3)]
@@ -14,7 +14,7 @@ const healthy = () => running(spread, { minIsr: 2 }).receives('zookeeper', ensem
 const without1 = [rf3(2, [2, 3]), rf3(2, [2, 3]), rf3(3, [2, 3])]
 
 describe('"no topic"', () => {
-  const twoKilled = () => new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
+  const twoKilled = () => new ClusterScene({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
   const said = (state: State) => [
     statusFindings(state, { version: '', changes: [] })[0]?.text.startsWith('No topic takes writes'),
     affectedText(state, findingsOf(state)).includes('no topic takes writes'),
@@ -50,7 +50,7 @@ describe('"no topic"', () => {
   })
 
   it("is said of the applications' topics if an internal partition still takes writes", () => {
-    const { state } = new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(4).store
+    const { state } = new ClusterScene({ brokers: 3 }).run(4).kill(2).run(4).store
     expect(said(withWrites(state, true, 'ok'))).toEqual([false, true, true])
     expect(statusFindings(withWrites(state, true, 'ok'), { version: '', changes: [] })[0]?.text).toMatch(
       /^No topic of yours takes writes with acks=all, and 33 of 98 partitions cannot be read/,
@@ -58,7 +58,7 @@ describe('"no topic"', () => {
   })
 
   it('is not said if a dead broker has no replica of some partitions', () => {
-    const { state } = new SimulatedCluster({ brokers: 6 }).run(4).kill(2).run(4).store
+    const { state } = new ClusterScene({ brokers: 6 }).run(4).kill(2).run(4).store
     expect(said(state)).toEqual([false, false, false])
   })
 })
@@ -72,9 +72,9 @@ describe('the headline', () => {
   })
 
   it('has the same with KRaft', () => {
-    const { store } = new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
+    const { store } = new ClusterScene({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
     expect(statusIn(store).summary).toMatchInlineSnapshot(
-      `"No topic takes writes with acks=all, and 65 of 98 partitions cannot be read; consumer groups are stalled too. Brokers 2 and 3 and controllers 1001 and 1002 do not answer, so Kafka's controllers have no quorum."`,
+      `"No topic takes writes with acks=all, and 65 of 98 partitions cannot be read; consumer groups are stalled too. Brokers 2 and 3 and controllers 101 and 102 do not answer, so Kafka's controllers have no quorum."`,
     )
   })
 

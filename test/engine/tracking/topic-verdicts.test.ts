@@ -7,7 +7,7 @@ import { judgeTopic, type TopicVerdict } from '../../../src/engine/tracking/topi
 import { configs, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { pageScenes } from '../../../testbed/scenes/page-scenes.ts'
 import { healthy, leaderless, quorumLost, rightAfterTheKill, totalOutage } from '../../../testbed/scenes/scenes.ts'
-import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../testbed/scenes/cluster-scene.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { shop } from '../../../testbed/scenes/topic-scenes.ts'
 
@@ -131,7 +131,7 @@ describe('a topic', () => {
   })
 
   it.each(['calm', 'crash', 'lost-quorum'] as const)('at worst tolerates what the cluster does, in %s', (scene) => {
-    const cluster = new SimulatedCluster({ brokers: 5 })
+    const cluster = new ClusterScene({ brokers: 5 })
     pageScenes[scene](cluster.run(4))
     const { state } = cluster.store
     const failures = (state.judgement.partitions?.layout.topics ?? []).map(

@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest'
 import type { State } from '../../../src/engine/store.ts'
 import { exposition, series, value } from '../../../testbed/scenes/exposition.ts'
 import { beforeAnything, healthy, rightAfterTheKill } from '../../../testbed/scenes/scenes.ts'
-import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../testbed/scenes/cluster-scene.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 import { Story } from '../../engine/subjects/groups/story.ts'
 
-const calm = (): SimulatedCluster => new SimulatedCluster({ brokers: 3 }).run(20)
+const calm = (): ClusterScene => new ClusterScene({ brokers: 3 }).run(20)
 const blocked = (): State => new ReplicatingCluster().block('3<1 3<2').run(8).store.state
 const up = { 'broker=1,reason=': 0, 'broker=2,reason=': 0 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { freeSpaceSection } from '../../../src/outputs/state-file/free-space-section.ts'
 import { isDiskHealthy, isTrendKnown } from '../../../src/checks/disk-space/verdict.ts'
-import { FillingDisks, flood, gib, steady, type Volumes } from '../../../testbed/scenes/filling-disks.ts'
+import { FillingDisks, flood, gib, steady, type Volumes } from '../../support/filling-disks.ts'
 
 const subject = { broker: '1', log_dir: '/data' }
 const slowly = flood(16 * 60)

@@ -6,7 +6,7 @@ import { refreshSeconds, staleAfterSeconds } from '../../../src/outputs/web/page
 import { routes } from '../../../src/outputs/web/routes.ts'
 import { fleetOf, member, playedMember } from '../../../testbed/scenes/fleet-scenes.ts'
 import { depsOf, pageScenes, played } from '../../../testbed/scenes/page-scenes.ts'
-import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../testbed/scenes/cluster-scene.ts'
 import { shop, withReaders } from '../../../testbed/scenes/topic-scenes.ts'
 import { pass, passUntilTitle, refreshOnce } from './clock.ts'
 import { subPath, useSite } from './site.ts'
@@ -17,7 +17,7 @@ const filterOf = (page: Page): Promise<string> => page.locator('main').evaluate(
 const hasTestClock = true
 
 it('keeps the scroll position, the focus, open fold-outs and the selection, and shows what a reload would', async () => {
-  const cluster = new SimulatedCluster({ brokers: 3 })
+  const cluster = new ClusterScene({ brokers: 3 })
   const deps = depsOf(cluster.store)
   cluster.run(20).kill(2).run(20)
   const { page, repeatedErrors } = await site.open(deps, '', { viewport: { width: 1_440, height: 400 }, hasTestClock })

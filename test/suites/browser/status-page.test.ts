@@ -5,7 +5,7 @@ import { fleetOf, member, mixedFleet, playedMember, throwing } from '../../../te
 import { logEvent, logsOf } from '../../../testbed/scenes/logs.ts'
 import { depsOf, hugeOutage, pageScenes, played } from '../../../testbed/scenes/page-scenes.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
-import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../testbed/scenes/cluster-scene.ts'
 import { useSite } from './site.ts'
 import { bottomOf, visualProblems } from './visual-problems.ts'
 
@@ -60,7 +60,7 @@ it('shows external text of any length as text, and executes none of it', async (
   const image = '<img src=x onerror=alert(1)>'
   const line = `ERROR </span></li><script>alert(2)</script><a href="javascript:alert(3)">${'x'.repeat(400)}`
   const [name, group] = ['"><svg onload=alert(4)>', '</text></svg><iframe src=x>']
-  const cluster = new SimulatedCluster({ brokers: 3, topics: { [image]: 2, ['t'.repeat(249)]: 1 }, groups: [group] })
+  const cluster = new ClusterScene({ brokers: 3, topics: { [image]: 2, ['t'.repeat(249)]: 1 }, groups: [group] })
   const deps = depsOf(cluster.store, name.replace('=', ':'))
   cluster.run(10).kill(2, 3).run(30)
   const newest = [logEvent('kafka_logdir_failed', { severity: 'critical', text: line, at: cluster.store.now.wall })]

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { maxListedTopics, type Disks } from '../../../../src/model/facts/disks.ts'
-import { FillingDisks, gib, steady } from '../../../../testbed/scenes/filling-disks.ts'
+import { FillingDisks, gib, steady } from '../../../support/filling-disks.ts'
 
 const totalBytes = 1_000 * gib
 

@@ -4,7 +4,7 @@ import { riskListOf } from '../../../../src/outputs/web/api/risks.ts'
 import { forecastCards } from '../../../../src/outputs/web/pages/forecast-cards.ts'
 import { riskReportOf } from '../../../../src/answers/risks/report.ts'
 import { markup } from '../../../../src/model/text/html.ts'
-import { FillingDisks, flood, gib, steady } from '../../../../testbed/scenes/filling-disks.ts'
+import { FillingDisks, flood, gib, steady } from '../../../support/filling-disks.ts'
 
 const nearlyFull = { topics: { audit: 99 * gib, 'debug-logs': gib / 2 } }
 const { state } = new FillingDisks().play(11, (broker, minute) =>

@@ -7,7 +7,7 @@ import { routes } from '../../../../src/outputs/web/routes.ts'
 import { depsOf, hugeOutage, pageScenes, played } from '../../../../testbed/scenes/page-scenes.ts'
 import { sampleIncident } from '../../../support/sample-incidents.ts'
 import { scenes } from '../../../../testbed/scenes/scenes.ts'
-import { SimulatedCluster } from '../../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../../testbed/scenes/cluster-scene.ts'
 import { depsWith, STATUS, statusWith } from '../../../../testbed/scenes/web-deps.ts'
 
 const get = async (deps: WebDeps, path = '/'): Promise<string> => (await request(routes(deps)).get(path)).text
@@ -321,7 +321,7 @@ it('stays under 200 kB with 100 brokers and 100,000 partitions, a third of them 
 })
 
 it.each(['/', '/incidents', '/groups', '/risks', '/exporter'])('%s shows one state, evaluated for it', async (path) => {
-  const cluster = new SimulatedCluster({ brokers: 3 })
+  const cluster = new ClusterScene({ brokers: 3 })
   const deps = depsOf(cluster.store)
   cluster.run(10)
   let evaluations = 0

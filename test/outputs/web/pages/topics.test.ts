@@ -216,7 +216,7 @@ describe('the search', () => {
     ['retry  orders', ['orders.retry'], [], []],
     ['order mail', [], ['order-mailer'], []],
     ['kafka4:9092', [], [], ['4']],
-    ['eu-1a', [], [], ['1', '4']],
+    ['rack-1', [], [], ['1', '4']],
     ['odrers', ['orders'], [], []],
     ['.*', [], [], []],
   ])('for "%s"', async (text, ...expected) => {

@@ -12,7 +12,7 @@ import { liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { rf3, settingsOf, statusIn } from '../../../support/outages.ts'
 import { healthy, scenes, totalOutage } from '../../../../testbed/scenes/scenes.ts'
-import { SimulatedCluster } from '../../../../testbed/scenes/simulated-cluster.ts'
+import { ClusterScene } from '../../../../testbed/scenes/cluster-scene.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 
 const links = { root: './', hasRunbook: true }
@@ -117,7 +117,7 @@ describe('risks', () => {
 })
 
 describe('the cost of the next broker failure', () => {
-  const calm = (): SimulatedCluster => new SimulatedCluster({ brokers: 3 }).run(20)
+  const calm = (): ClusterScene => new ClusterScene({ brokers: 3 }).run(20)
 
   function withoutQuorumData(): TestStore {
     const live = up({ kraft: true })
@@ -162,7 +162,7 @@ describe('the exporter', () => {
     const html = exporter(healthy().receives('quorum', { controllers: new Map() }))
     expect(html).not.toContain(row)
     expect(html).toContain('Only for KRaft, and so not used: quorum')
-    expect(exporter(new SimulatedCluster({ brokers: 3 }).run(4).store)).toContain(row)
+    expect(exporter(new ClusterScene({ brokers: 3 }).run(4).store)).toContain(row)
   })
 
   it('does not call the logs of a dead sidecar current', () => {
