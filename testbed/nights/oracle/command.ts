@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { analyzeLogs } from './incidents.ts'
-import { INCIDENT_STATEMENTS } from './judges/finding.ts'
+import { INCIDENT_STATEMENTS } from '../../judges/finding.ts'
 import { judgeIncidentsInLogs } from './judges/incidents.ts'
 import { judgeNight, type Judgement } from './judges/judge.ts'
 import type { NightPlan } from './plan.ts'

@@ -1,7 +1,13 @@
 /** Formats a night's events, its violations with the surrounding timeline, and the totals of all nights. */
 import { eventsOf } from './history.ts'
 import { latencyOf, writesUnderLoad } from './judges/false-alarms.ts'
-import { INCIDENT_STATEMENTS, STATEMENTS, STORY_STATEMENTS, type Finding, type Statement } from './judges/finding.ts'
+import {
+  INCIDENT_STATEMENTS,
+  STATEMENTS,
+  STORY_STATEMENTS,
+  type Finding,
+  type Statement,
+} from '../../judges/finding.ts'
 import type { Judgement } from './judges/judge.ts'
 import { describeImpairment, type Setup } from './plan.ts'
 import type { Attempt, Event, EventOf, NightRecord } from './record.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { drawNight } from '../../../../testbed/nights/oracle/draw.ts'
 import { readIncidents } from '../../../../testbed/nights/oracle/incidents.ts'
-import type { Finding } from '../../../../testbed/nights/oracle/judges/finding.ts'
+import type { Finding } from '../../../../testbed/judges/finding.ts'
 import { judgeIncidents, judgeIncidentsInLogs } from '../../../../testbed/nights/oracle/judges/incidents.ts'
 import type {
   Attempt,

@@ -5,7 +5,7 @@ import { playedPeriodOf } from '../outages.ts'
 import { overlaps, type Period } from '../periods.ts'
 import { hasOperations } from '../plan.ts'
 import type { EventOf, NightRecord } from '../record.ts'
-import { about, type Finding, type Statement } from './finding.ts'
+import { about, type Finding, type Statement } from '../../../judges/finding.ts'
 import { CHANGE_MS, doubtAbout, harmOf, hasLostAnIsr, lossesOfRedundancy, unplannedLossesOf } from './grounds.ts'
 
 const LOSS_ALERTS = ['KafkaRecordsTruncated', 'KafkaCanaryRecordsLost', 'KafkaUncleanLeaderElection']

@@ -4,7 +4,7 @@ import { absencesOf, failureRuns, periodsWhen, playedPeriodOf } from '../outages
 import { coveredMs, overlaps, union, type Period } from '../periods.ts'
 import type { Setup } from '../plan.ts'
 import type { NightRecord, Notification } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 import { isAccepted } from './yes.ts'
 
 /** As in serving.ts: the longest time for which failing writes may go unnoticed. */

@@ -15,7 +15,7 @@ import {
 } from '../history.ts'
 import { brokerProcess, brokersOf, hasOperations, votersOf, type Setup } from '../plan.ts'
 import { COMMITS, type EventOf, type NightRecord, type PartitionView } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 /** The exporter may not have detected a condition that is younger than this. Detecting a paused broker takes 5 s. */
 const NOTICE_MS = 6_000

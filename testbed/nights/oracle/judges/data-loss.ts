@@ -5,7 +5,7 @@
 import { eventsOf, latest } from '../history.ts'
 import { gapsOf, lossesOf, seenByExporter, type Gap } from '../losses.ts'
 import type { NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 /** A data loss report: an increase of `kafka_ha_truncated_records_total` for one topic. */
 interface Report {

@@ -5,7 +5,7 @@
 import { eventsOf, holdsThroughout, isBrokerUp, latest, wasStarved } from '../history.ts'
 import { gapsOf, seenByExporter } from '../losses.ts'
 import type { EventOf, NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 export function judgeElectionLoss(record: NightRecord): Finding[] {
   return eventsOf(record, 'election').map((election) => judgeElection(record, election))

@@ -7,7 +7,7 @@ import { eventsOf } from '../history.ts'
 import { playedPeriodOf } from '../outages.ts'
 import { union, type Period } from '../periods.ts'
 import type { Attempt, EventOf, NightRecord, Signal } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 import { STALLED_MS } from './grounds.ts'
 
 /** An alarm may outlast its cause by one poll at calm pace, and by the deadline of that poll. */

@@ -13,7 +13,7 @@ import {
 } from '../outages.ts'
 import { coveredMs, overlaps, union, widened, type Period } from '../periods.ts'
 import type { NightRecord, StatedIncident } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 /** A topic's time may differ from the producer's by the larger of these two. A shorter failure needs no incident. */
 const TOLERANCE_MS = 3_000

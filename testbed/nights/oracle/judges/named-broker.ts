@@ -2,7 +2,7 @@
 import { holdsThroughout, impairmentAt, isBrokerUp, latest, wasStarved } from '../history.ts'
 import { brokersAffectedBy, type Impairment } from '../plan.ts'
 import type { Event, NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 /**
  * For each reason of `kafka_ha_broker_degraded`, how long it may outlast the repair. A follower has to reconnect and

@@ -7,7 +7,7 @@ import { eventsOf, lastIsr, latest, MAJORITY, stateOf, votersUp, wasStarved } fr
 import { causeOf, lossesOf, type Gap } from '../losses.ts'
 import { brokerIds, brokerProcess, partitionsOf } from '../plan.ts'
 import type { EventOf, NightRecord, Status } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 export function judgeNextSteps(record: NightRecord): Finding[] {
   const losses = lossesOf(record).flatMap((loss) => {

@@ -19,7 +19,7 @@ import {
 } from '../history.ts'
 import { brokerIds, type Process } from '../plan.ts'
 import type { Answer, EventOf, NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 /** The reasons for the refusal that the answer suggests passing to `--accept`. */
 function offeredToAccept({ reasons, accept = [] }: Answer): string[] {

@@ -2,7 +2,7 @@
 import { eventsOf, wasStarved } from '../history.ts'
 import type { Leftover } from '../plan.ts'
 import type { KafkaView, NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 /**
  * How soon the exporter must name a leftover. Configs are read every 60 s, and the metadata every 5 s

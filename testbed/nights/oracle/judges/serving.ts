@@ -5,7 +5,7 @@
 import { eventsOf, hasFrozenDisk, latest, stateOf, viewOf, wasStarved } from '../history.ts'
 import { brokerProcess, partitionsOf } from '../plan.ts'
 import type { Attempt, NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 const APPENDING_LIMIT_MS = 10_000
 const CANARY_LIMIT_MS = 5_000

@@ -8,7 +8,7 @@ import { absencesOf, failureRuns, periodsWhen, playedPeriodOf, proxyOutagesOf } 
 import { overlaps, widened, without } from '../periods.ts'
 import { partitionsOf } from '../plan.ts'
 import type { NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 import { isCanaryOnlyClient, mayFailUnseen, STALLED_MS } from './grounds.ts'
 import { FIRST_LOOK_MS } from './incidents.ts'
 

@@ -16,7 +16,7 @@ import {
 import { causeOf, lossesOf } from '../losses.ts'
 import { brokerIds, type PartitionPlan, type Setup } from '../plan.ts'
 import { COMMITS, type AllowedStop, type EventOf, type NightRecord } from '../record.ts'
-import { about, type Finding } from './finding.ts'
+import { about, type Finding } from '../../../judges/finding.ts'
 
 type Stop = Omit<AllowedStop, 'kind'>
 
