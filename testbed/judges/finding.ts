@@ -18,6 +18,8 @@ export const STATEMENTS = [
   'alert resolves',
   'alarm under load',
   'serving',
+  'agreement',
+  'ending',
   'named broker',
   'canary topic',
   'leftover',
@@ -36,6 +38,8 @@ export interface Finding {
   readonly outcome: 'held' | 'violated' | 'undecided'
   readonly at: number
   readonly text: string
+  /** The same for all objections with the same symptom, so it names no broker, partition or time. */
+  readonly kind?: string
 }
 
 /** Returns one function per outcome. Each function creates a finding for this statement and this time. */
@@ -45,4 +49,16 @@ export function about(statement: Statement, at: number): Record<Finding['outcome
     violated: (text) => ({ statement, outcome: 'violated', at, text }),
     undecided: (text) => ({ statement, outcome: 'undecided', at, text }),
   }
+}
+
+/** A violation, unless there is a doubt that the exporter is to blame. */
+export function objection(statement: Statement, at: number, kind: string, text: string, doubt?: string): Finding {
+  const { violated, undecided } = about(statement, at)
+  return { ...(doubt === undefined ? violated(text) : undecided(`${text}; ${doubt}`)), kind }
+}
+
+/** The first of the findings with the worst outcome, if there is any. */
+export function worstOf(findings: readonly Finding[]): Finding[] {
+  const withOutcome = (wanted: Finding['outcome']) => findings.find(({ outcome }) => outcome === wanted)
+  return [withOutcome('violated') ?? withOutcome('undecided') ?? findings.slice(0, 1)].flat()
 }

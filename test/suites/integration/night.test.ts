@@ -31,6 +31,7 @@ test('no statement of the exporter is violated in a random night', { timeout: 1_
   const plan = drawNight(14, { kafka: '3.9.1', sessionMs: 6_000, episodes: 3 })
   await expectToPass(plan, 3, [
     'yes',
+    'agreement',
     'next steps',
     'incident',
     'unwritable time',

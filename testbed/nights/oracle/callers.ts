@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { hasManyLoopbackHosts } from '../../servers/layout.ts'
 import { eventsOf, isHealthy, workingStreams } from './history.ts'
 import { isHarmless, showsWayForward } from './judges/no.ts'
-import { handoverMs, harmedStreams } from './judges/yes.ts'
+import { handoverMs, harmedStreams } from './run/stops.ts'
 import {
   isBroker,
   TURN_SECONDS,

@@ -2,6 +2,8 @@
 import { z } from 'zod'
 import { parseSelector } from '../../drills/exposition.ts'
 import { commandOf, Exporter, mainOf } from '../../exporter/exporter.ts'
+import { comparedSeriesIn, snapshotOf } from '../../judges/agreement.ts'
+import type { Snapshot } from '../../judges/run.ts'
 import { CANARY_TOPIC } from './plan.ts'
 import type { Answer, Recorder, Scrape, Signal, Status } from './record.ts'
 
@@ -122,6 +124,11 @@ export class ObservedExporter {
 
   async scrape(): Promise<Scrape> {
     return readScrape(await this.exposition())
+  }
+
+  async snapshot(): Promise<Snapshot> {
+    const [json, exposition] = await Promise.all([this.#request('GET', '/api/v1/status'), this.exposition()])
+    return snapshotOf(JSON.parse(json) as Parameters<typeof snapshotOf>[0], comparedSeriesIn(exposition))
   }
 
   async signals(): Promise<Signal[]> {

@@ -104,7 +104,15 @@ export function votersUp(record: NightRecord, at: number): Process[] {
 export const MAJORITY = 2
 
 /** These events are frequent, and change nothing in the cluster. */
-const OBSERVATIONS: readonly Event['kind'][] = ['scrape', 'status', 'serving', 'critical', 'appended', 'signals']
+const OBSERVATIONS: readonly Event['kind'][] = [
+  'scrape',
+  'status',
+  'serving',
+  'critical',
+  'appended',
+  'signals',
+  'snapshot',
+]
 
 /** Whether the condition is true at `from`, and after every event up to `until`. */
 export function holdsThroughout(

@@ -1,7 +1,7 @@
 /** Draws a night with operations: the life of a well configured cluster, which ends with an operator's mistake. */
 import type { Prng } from '../../helpers/prng.ts'
 import { stopOrKill, targetOf, wait } from './episodes.ts'
-import { EVALUATION_MS } from './judges/alert-comes.ts'
+import { EVALUATION_MS } from './run/outages.ts'
 import { WARNING_WAIT_SECONDS } from './judges/alerts.ts'
 import {
   ADDED_BROKER,

@@ -1,13 +1,15 @@
 /** Performs one move of a night's script, such as a fault, a wait or a call of `may-stop`. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isPaged } from '../../judges/good-news.ts'
 import { askAndStop, twoCallers } from './callers.ts'
 import { failingStreams, isBrokerUp, isHealthy, latest, MAJORITY, viewOf, votersUp } from './history.ts'
 import { impair } from './impairments.ts'
-import { alertDeadlineMs, isPaged, RECEIVERS } from './judges/alert-comes.ts'
 import { lookFor, operate } from './operations.ts'
 import type { Move } from './plan.ts'
 import type { NightRecord } from './record.ts'
 import { followFirstStep, setProxy } from './recovery.ts'
+import { alertDeadlineMs } from './run/outages.ts'
+import { firingsOf, RECEIVERS } from './run/run.ts'
 import type { Site } from './site.ts'
 import { messageOf, within } from './waiting.ts'
 
@@ -28,7 +30,7 @@ export async function playMove(site: Site, move: Move): Promise<void> {
       return lookFor(site, move.leftover)
     case 'await-alert':
       await within(alertDeadlineMs(record.plan.setup) + OPERATOR_WAIT_MS, (now) =>
-        RECEIVERS.every((receiver) => isPaged(record, receiver, { from: now, until: now })),
+        RECEIVERS.every((receiver) => isPaged(firingsOf(record), receiver, { from: now, until: now })),
       )
       return
     case 'ask':

@@ -57,6 +57,7 @@ export function startObservers(site: Site): () => void {
   void watch(() => recordAppends(site, logSizes))
   void watch(() => exporter.scrape())
   void watch(askStatus)
+  void watch(async () => ({ kind: 'snapshot', ...(await exporter.snapshot()) }))
 
   let tickedAt = Date.now()
   const timer = setInterval(() => {

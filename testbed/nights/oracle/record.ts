@@ -2,6 +2,7 @@
  * A night's record: everything that was done and observed. It is saved as record.json, and is the only input of the
  * oracle's checks. Times are Unix ms.
  */
+import type { Snapshot } from '../../judges/run.ts'
 import type { Impairment, Leftover, MinIsrChange, NightPlan, Operation, Process } from './plan.ts'
 
 /**
@@ -201,6 +202,7 @@ export type Happening =
   | { readonly kind: 'serving'; readonly askedAt: number }
   /** One response of the exporter with the level `critical`. It is recorded at every poll too. */
   | { readonly kind: 'critical'; readonly askedAt: number; readonly text: string }
+  | ({ readonly kind: 'snapshot' } & Snapshot)
   /** Recorded at every poll while workloads run. */
   | { readonly kind: 'signals'; readonly signals: readonly Signal[] }
   /** What a workload did, such as opening a transaction. */

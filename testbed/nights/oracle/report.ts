@@ -82,6 +82,7 @@ export function describeEvent(event: Event): string | undefined {
       return describeView(event)
     case 'message':
     case 'scrape':
+    case 'snapshot':
     case 'serving':
     case 'critical':
     case 'appended':
@@ -140,8 +141,8 @@ export function reportNight(record: NightRecord, judgement: Judgement, isQuiet =
   const { seed, setup } = record.plan
   const { result, findings, allowed, refused, needless } = judgement
   let shownUntil = 0
-  const describe = ({ outcome, statement, at, text }: Finding): string[] => {
-    const line = `  ${outcome === 'violated' ? 'VIOLATION' : outcome}, seed ${seed}, ${clock(at)}, ${statement}: ${text}`
+  const describe = ({ outcome, statement, kind = statement, at, text }: Finding): string[] => {
+    const line = `  ${outcome === 'violated' ? 'VIOLATION' : outcome}, seed ${seed}, ${clock(at)}, ${kind}: ${text}`
     // One fault often violates several statements at once.
     if (outcome !== 'violated' || isQuiet || at <= shownUntil) return [line]
     shownUntil = at + AFTER_MS

@@ -1,12 +1,20 @@
 /** The table of all invariants. */
 import { bounds } from '../bounds.ts'
-import { alertComesWhenWritesFail, plannedWorkRaisesNoAlert } from './alerts.ts'
 import { failedStartsHappened, reportsNameTheFaults } from './causes.ts'
-import { noCriticalWhileServed, noImpactWhileServed, noServingWhileFailing } from './client.ts'
 import { consumersAreJudgedRight } from './consumers.ts'
 import { countersAgreeWithIncidents, failoversAgreeWithIncidents, incidentsAgreeWithClient } from './durations.ts'
 import { reportsInventNoEnding } from './ending.ts'
 import { deadBrokerIsShown, fewHandlersAreHeld, slowBrokerIsRead, valuesReturnAfterRepair } from './gate.ts'
+import {
+  alertComesWhenWritesFail,
+  everythingEnds,
+  levelAgreesWithCounts,
+  noAlertWithoutCause,
+  noCriticalWhileServed,
+  noImpactWhileServed,
+  noServingWhileFailing,
+  seriesAgreeWithStatus,
+} from './general.ts'
 import { failoversTellTheTruth, incidentsTellTheTruth, journalTellsTheTruth } from './good-news.ts'
 import type { Invariant } from './invariant.ts'
 import { lagIsTrue } from './lag.ts'
@@ -17,13 +25,7 @@ import {
   stepsAgreeOnFailover,
   stepsAgreeWithMayStop,
 } from './one-answer.ts'
-import {
-  alertsAgreeWithStatus,
-  checkAgreesWithStatus,
-  firstLineIsShort,
-  levelAgreesWithCounts,
-  seriesAgreeWithStatus,
-} from './one-verdict.ts'
+import { alertsAgreeWithStatus, checkAgreesWithStatus, firstLineIsShort } from './one-verdict.ts'
 import { noOkWhilePaging, onlyRepeatsAreUnstable, recurringFaultIsReported, yesNeedsQuietMinute } from './recurrence.ts'
 import { reloadTakesEffect } from './reload.ts'
 import { missedTimeMakesLowerBounds } from './restart.ts'
@@ -66,8 +68,9 @@ export const invariants: readonly Invariant[] = [
   { number: 6, check: failoversAgreeWithIncidents, sight: 'dates' },
   { number: 6, check: incidentsAgreeWithClient, sight: 'needs' },
   { number: 7, check: reloadTakesEffect, isCheap: true, graceMs: bounds.recoveryMs },
-  { number: 8, check: plannedWorkRaisesNoAlert },
+  { number: 8, check: noAlertWithoutCause, graceMs: bounds.alertTickMs },
   { number: 8, check: alertComesWhenWritesFail },
+  { number: 8, check: everythingEnds, sight: 'needs' },
   { number: 9, check: reportsNameTheFaults, graceMs: bounds.stallMs, sight: 'needs' },
   { number: 9, check: failedStartsHappened },
   { number: 9, check: reportsInventNoEnding, sight: 'dates' },

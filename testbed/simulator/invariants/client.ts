@@ -1,37 +1,17 @@
-/** Invariant 4: no CRITICAL and no impact while the client is served, and no "serving" while it is not. */
+/** What the client's fate means for the exporter: when bad news is true, and which failures it must have noticed. */
 import { bounds } from '../bounds.ts'
 import { brokerOf, nameOf, stepMs, type Partition } from '../kafka/cluster.ts'
-import { storyTimeOf } from '../wire/addresses.ts'
 import { canaryTopic } from '../story.ts'
 import type { Truth } from '../truth.ts'
-import type { Moment, Objection } from './invariant.ts'
+import type { Moment } from './invariant.ts'
 
 /** Since when nothing justifies bad news. */
-function healthySince(truth: Truth): number {
+export function healthySince(truth: Truth): number {
   const { failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil, exitedAt, sight, cluster } = truth
   const recoveredAt = Math.max(failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil)
   const since = Math.max(recoveredAt + bounds.recoveryMs, exitedAt + bounds.stopMs)
   // Only a fact ends bad news, and that fact may be missing. The canary is a client whose own requests have failed.
   return since > sight.blindSince || (cluster.isCanaryWriting && cluster.now >= sight.blindSince) ? Infinity : since
-}
-
-export function* noCriticalWhileServed({ truth, outputs }: Moment): Iterable<Objection> {
-  const { level, summary, findings } = outputs.status
-  if (level === 'critical' && truth.cluster.now >= healthySince(truth))
-    yield [`critical while the client is served (${findings[0]?.runbook})`, summary]
-}
-
-export function* noImpactWhileServed({ truth, outputs, earlier }: Moment): Iterable<Objection> {
-  if (earlier === undefined || earlier.at < healthySince(truth)) return
-  for (const [series, value] of outputs.series) {
-    const before = earlier.series.get(series) ?? value
-    if (series.startsWith('topic_unwritable_seconds_total') && value > before)
-      yield ['the counter rises while the client is served', `${series} from ${before} to ${value}`]
-  }
-  for (const { impact, title } of outputs.exporter.incidents()) {
-    if (impact !== undefined && storyTimeOf(impact.from) >= healthySince(truth))
-      yield ['an incident has impact while the client is served', title]
-  }
 }
 
 /** How long the exporter may miss that writes to this partition fail. */
@@ -77,11 +57,4 @@ export function* noticeableFailures({
     if (noticedMs < 0 || (isRestarting && minIsr >= replicas.length)) continue
     yield { partition, noticedMs, text: `${nameOf(partition)} for ${(now - since) / stepMs} s: ${summary}` }
   }
-}
-
-/** docs/status.md: `ok` and `warning` both mean "Kafka is serving". */
-export function* noServingWhileFailing(moment: Moment): Iterable<Objection> {
-  if (!['ok', 'warning'].includes(moment.outputs.status.level)) return
-  for (const { partition, text } of noticeableFailures(moment))
-    yield [`serving while writes fail (${partition.write})`, text]
 }

@@ -1,10 +1,12 @@
 /** Invariant 1: after a yes, the stop costs the client nothing that was not accepted, or that waiting could avoid. */
+import { judgeYeses } from '../../judges/good-news.ts'
 import type { StopAnswer } from '../exporter.ts'
 import { brokerOf, fork, type Cluster } from '../kafka/cluster.ts'
 import { actOnBroker } from '../kafka/faults.ts'
 import { acceptingFragile, questionsFor, type Question } from '../questions.ts'
 import { costsOf, type Cost } from '../stop-cost.ts'
 import type { Request, Truth } from '../truth.ts'
+import { objectionsIn } from './general.ts'
 import type { Moment, Objection } from './invariant.ts'
 
 export const stopActions: readonly string[] = ['stop', 'kill', 'restart']
@@ -35,8 +37,15 @@ export function* stopIsSafe(
     const apparent = costsOf(cluster, question, truth.turns.held)
     costs = costs.filter(({ subject }) => apparent.some((cost) => cost.subject === subject))
   }
-  for (const { kind, subject } of costs)
-    yield [`the stop ${request === 'turn' ? 'with a turn ' : ''}${kind}`, `${subject}, ${question.query}: ${text}`]
+  const stop = {
+    at: truth.cluster.now,
+    text: `${question.query}: ${text}`,
+    costs: costs.map(({ kind, subject }) => ({
+      kind: request === 'turn' ? `with a turn ${kind}` : kind,
+      text: subject,
+    })),
+  }
+  yield* objectionsIn(judgeYeses({ stops: [stop] }))
 }
 
 /**

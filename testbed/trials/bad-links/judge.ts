@@ -1,9 +1,13 @@
 /** Compares what an exporter said during one case with what the producers saw. Times are ms since the fault began. */
-import { alertRules, severityOf, type AlertSubject } from '../../../src/engine/tracking/faults/alerts.ts'
+import type { AlertSubject } from '../../../src/engine/tracking/faults/alerts.ts'
+import { judgeFirings } from '../../judges/bad-news.ts'
+import { judgeEndings } from '../../judges/ending.ts'
+import type { Finding } from '../../judges/finding.ts'
+import { judgeServing } from '../../judges/good-news.ts'
+import type { Firing, Reading } from '../../judges/run.ts'
 import type { Expectation } from './faults.ts'
 
 const WARNS_WITHIN_MS = 120_000
-export const ENDS_WITHIN_MS = 180_000
 /** A write that takes longer than this is late. */
 export const LATE_MS = 1_000
 /** A write that has waited this long has failed, for most applications. The status has had time to show that. */
@@ -53,6 +57,24 @@ type Rule = (played: Played) => readonly string[]
 
 const unless = (holds: boolean, finding: string): readonly string[] => (holds ? [] : [finding])
 
+const violationsIn = (findings: readonly Finding[]): readonly string[] => [
+  ...new Set(findings.flatMap(({ outcome, kind = '' }) => (outcome === 'violated' ? [kind] : []))),
+]
+
+const readingsIn = (samples: readonly Sample[]): Reading[] =>
+  samples.map(({ at, level, summary: text }) => ({
+    from: at,
+    until: at,
+    level,
+    saysServing: text.startsWith('Serving'),
+    text,
+  }))
+
+const firingsIn = (samples: readonly Sample[]): Firing[] =>
+  samples.flatMap(({ at, firing, summary: text }) =>
+    firing.map(({ name }) => ({ name, receiver: 'rules', from: at, until: at, text })),
+  )
+
 const warnsSteadily: Rule = ({ samples, repairedAt, incidents }) => {
   const warnedAt = samples.find(({ firing }) => firing.length > 0)?.at ?? Infinity
   // A sample takes several requests, so the first one with the alert may have read the status just before the warning.
@@ -66,19 +88,17 @@ const warnsSteadily: Rule = ({ samples, repairedAt, incidents }) => {
 
 const agreesWithProducer: Rule = ({ samples, repairedAt, lateShare }) => {
   const lasting = samples.filter(({ at }) => at >= WARNS_WITHIN_MS && at <= repairedAt)
-  const failing = lasting.filter(({ waitedMs }) => waitedMs >= FAILED_MS)
-  const serving = failing.filter(({ summary }) => summary.startsWith('Serving'))
+  const noticeable = lasting.filter(({ waitedMs }) => waitedMs >= FAILED_MS).map(({ at }) => ({ from: at, until: at }))
+  const failures = [{ from: 0, until: repairedAt, kind: 'late', text: '', noticeable }]
   return [
     ...unless(lateShare < 0.2 || !lasting.some(allows), 'OK or yes, although a fifth of the writes were late'),
-    ...unless(serving.length === 0, `"Serving" in ${serving.length} of ${failing.length} samples without writes`),
+    ...violationsIn(judgeServing({ failures, readings: readingsIn(samples) })),
   ]
 }
 
 const claimsNoOutage: Rule = ({ samples, impacts }) => {
-  const pages = samples
-    .flatMap(({ firing }) => firing)
-    .filter((alert) => severityOf(alert) === 'critical' && alertRules[alert.name].component !== 'exporter')
-  return [...impacts, ...new Set(pages.map((alert) => `${nameOf(alert)} fired`))]
+  const grounds = { harm: [], loss: [], fault: [{ from: 0, until: Infinity }] }
+  return [...impacts, ...violationsIn(judgeFirings({ grounds, firings: firingsIn(samples), receivers: ['rules'] }))]
 }
 
 const callsNothingUnstable: Rule = ({ samples }) =>
@@ -90,11 +110,13 @@ const callsNothingUnstable: Rule = ({ samples }) =>
 const firesOnce: Rule = ({ samples }) =>
   [...firingsOf(samples)].flatMap(([name, times]) => unless(times.length === 1, `${name} fired ${times.length} times`))
 
-const ends: Rule = ({ samples, repairedAt }) =>
-  unless(
-    samples.some((sample) => sample.at > repairedAt && sample.at <= repairedAt + ENDS_WITHIN_MS && isCalm(sample)),
-    'not OK, with a yes and no alert, within 3 minutes of the repair',
-  )
+const ends: Rule = ({ samples, repairedAt }) => {
+  const repaired = [{ from: repairedAt, until: samples.at(-1)?.at ?? 0 }]
+  return [
+    ...violationsIn(judgeEndings({ repaired, readings: readingsIn(samples), firings: firingsIn(samples) })),
+    ...unless(samples.at(-1)?.answer === 'yes', 'may-stop does not say yes after the repair'),
+  ]
+}
 
 const rules: Readonly<Record<Expectation, readonly Rule[]>> = {
   unstable: [warnsSteadily, firesOnce, ends],

@@ -11,9 +11,10 @@ import { flagsOf } from '../../exporter/exporter-flags.ts'
 import { commandOf, Exporter } from '../../exporter/exporter.ts'
 import { firingAlertsIn } from '../../exporter/firing-alerts.ts'
 import type { Cluster } from '../../types.ts'
+import { endsWithinMs } from '../../judges/ending.ts'
 import { impactsIn } from '../../judges/impacts.ts'
 import { EXPORTER_GID, playFault, type Case } from './faults.ts'
-import { ENDS_WITHIN_MS, findingsOf, firingsOf, isCalm, LATE_MS, nameOf, type Sample } from './judge.ts'
+import { findingsOf, firingsOf, isCalm, LATE_MS, nameOf, type Sample } from './judge.ts'
 
 export const TOPIC = 'orders'
 const READY_DEADLINE_MS = 180_000
@@ -97,7 +98,7 @@ export async function play(cluster: Cluster, played: Case, settings: Settings): 
         await sleep(1_000)
         const taken = await sample()
         samples.push(taken)
-        if (taken.at > repairedAt + (isCalm(taken) ? SETTLE_MS : ENDS_WITHIN_MS)) return
+        if (taken.at > repairedAt + (isCalm(taken) ? SETTLE_MS : endsWithinMs)) return
       }
     }
     const fault = playFault(cluster, played, settings.seconds).finally(() => (repairedAt = performance.now() - from))

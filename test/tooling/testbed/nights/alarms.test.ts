@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { judgeCriticals, judgeFiredAlerts, judgeImpacts } from '../../../../testbed/nights/oracle/judges/alarms.ts'
-import { judgeAlertComes, RECEIVERS } from '../../../../testbed/nights/oracle/judges/alert-comes.ts'
+import { judgeCriticals, judgeFirings, judgeImpacts } from '../../../../testbed/judges/bad-news.ts'
+import { judgePages } from '../../../../testbed/judges/good-news.ts'
+import { RECEIVERS, runOf } from '../../../../testbed/nights/oracle/run/run.ts'
 import { COMMITS, type Notification } from '../../../../testbed/nights/oracle/record.ts'
 import { NightBuilder, outcomes } from './night-builder.ts'
 
@@ -50,7 +51,7 @@ const led: Scene = (night) => night.add({ kind: 'leaders', processes: ['zk2', 'k
 
 describe.each([
   ['critical', critical, judgeCriticals],
-  ['a critical alert', page, judgeFiredAlerts],
+  ['a critical alert', page, judgeFirings],
   ['an impact', outage, judgeImpacts],
 ])('%s', (_, say, judge) => {
   test.each<[string, string, Scene]>([
@@ -81,13 +82,13 @@ describe.each([
     ['undecided', "after a crash of the canary's leader", (night) => night.view({}, [3]).act('kill', 'kafka3')],
     ['violated', "during a restart of the canary's only replica", (night) => restart(night.view({}, [3]))],
   ])('is %s %s', (outcome, _when, scene) => {
-    expect(outcomes(judge(say(scene(served())).record()))).toEqual([outcome])
+    expect(outcomes(judge(runOf(say(scene(served())).record())))).toEqual([outcome])
   })
 })
 
 test('a stopping broker justifies no critical level', () => {
   const night = critical(served().act('stop', 'kafka3', 'allowed'))
-  expect(outcomes(judgeCriticals(critical(night.wait(0.6)).record()))).toEqual(['violated'])
+  expect(outcomes(judgeCriticals(runOf(critical(night.wait(0.6)).record())))).toEqual(['violated'])
 })
 
 test.each([
@@ -99,12 +100,12 @@ test.each([
     .view({ 'orders-0': { isr: [1] } })
     .succeed('orders-0')
     .wait(7)
-  expect(outcomes(judgeCriticals(critical(night).record()))).toEqual([outcome])
+  expect(outcomes(judgeCriticals(runOf(critical(night).record())))).toEqual([outcome])
 })
 
 test('a critical level that was justified at first must end after the recovery', () => {
   const night = critical(failing(served(), 3)).succeed('orders-0').wait(8)
-  expect(outcomes(judgeCriticals(critical(night).record()))).toEqual(['violated'])
+  expect(outcomes(judgeCriticals(runOf(critical(night).record())))).toEqual(['violated'])
 })
 
 test.each<[string, string, Scene]>([
@@ -119,12 +120,14 @@ test.each<[string, string, Scene]>([
     (night) => night.act('stop', 'kafka3', 'operator').act('absent', 'kafka3', 'operator').wait(20),
   ],
 ])('a warning is %s %s', (outcome, _, scene) => {
-  expect(outcomes(judgeFiredAlerts(alert(scene(served()), 'KafkaBrokerDown', 'warning').record()))).toEqual([outcome])
+  expect(outcomes(judgeFirings(runOf(alert(scene(served()), 'KafkaBrokerDown', 'warning').record())))).toEqual([
+    outcome,
+  ])
 })
 
 test('an alert about lost records needs a loss', () => {
   const judge = (night: NightBuilder): string[] =>
-    outcomes(judgeFiredAlerts(alert(night.read(), 'KafkaRecordsTruncated', 'critical').record()))
+    outcomes(judgeFirings(runOf(alert(night.read(), 'KafkaRecordsTruncated', 'critical').record())))
   expect(judge(restart(served()))).toEqual(['violated'])
   expect(judge(served().act('kill', 'kafka3'))).toEqual(['violated'])
   expect(judge(served().act('kill', 'kafka1'))).toEqual(['undecided'])
@@ -132,7 +135,7 @@ test('an alert about lost records needs a loss', () => {
 })
 
 describe('the alert for failing clients', () => {
-  const judge = (night: NightBuilder): string[] => outcomes(judgeAlertComes(night.read().record()))
+  const judge = (night: NightBuilder): string[] => outcomes(judgePages(runOf(night.read().record())))
 
   test.each<[string, string[], Scene]>([
     ['comes in time', ['held'], (night) => page(failing(night, 15))],

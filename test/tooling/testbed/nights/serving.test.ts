@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { saysServing } from '../../../../testbed/nights/oracle/exporter.ts'
-import { judgeServing } from '../../../../testbed/nights/oracle/judges/serving.ts'
+import { judgeServing } from '../../../../testbed/judges/good-news.ts'
+import { runOf } from '../../../../testbed/nights/oracle/run/run.ts'
 import { NightBuilder, outcomes } from './night-builder.ts'
 
 interface Outage {
@@ -26,7 +27,7 @@ function failing(night: NightBuilder, { seconds, servingUntil, appendsUntil = se
 
 const healthy = (...canaryLeaders: number[]): NightBuilder =>
   new NightBuilder().view({}, canaryLeaders).succeed('orders-0')
-const judged = (night: NightBuilder): string[] => outcomes(judgeServing(night.record()))
+const judged = (night: NightBuilder): string[] => outcomes(judgeServing(runOf(night.record())))
 
 test.each<readonly [string, readonly number[], Outage, readonly string[]]>([
   ['seen within 10 s', [], { seconds: 20, servingUntil: 9 }, ['held']],

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { judgeYeses } from '../../../../testbed/nights/oracle/judges/yes.ts'
+import { judgeYeses } from '../../../../testbed/judges/good-news.ts'
+import { runOf } from '../../../../testbed/nights/oracle/run/run.ts'
 import { COMMITS } from '../../../../testbed/nights/oracle/record.ts'
 import { lastReplicaDies, NightBuilder, outcomes } from './night-builder.ts'
 
-const judged = (night: NightBuilder): string[] => outcomes(judgeYeses(night.record()))
+const judged = (night: NightBuilder): string[] => outcomes(judgeYeses(runOf(night.record())))
 
 describe('the clients after an allowed stop', () => {
   function failsAfterStop(stream: string, accepted: readonly string[], night = new NightBuilder()): NightBuilder {
@@ -17,7 +18,7 @@ describe('the clients after an allowed stop', () => {
   })
 
   test.each(['orders-0', COMMITS])('%s must not fail beyond it', (stream) => {
-    const [finding] = judgeYeses(failsAfterStop(stream, []).record())
+    const [finding] = judgeYeses(runOf(failsAfterStop(stream, []).record()))
     expect(finding?.outcome).toBe('violated')
     expect(finding?.text).toContain(`${stream} (TimeoutException)`)
   })
@@ -61,8 +62,8 @@ describe('the records after an allowed stop', () => {
 
   test('the replacement of the only complete copy is a violation', () => {
     const night = returnsEmpty(lastReplicaDies().allowedStop('kafka2', []).act('empty-disk', 'kafka2', 'allowed'))
-    expect(judgeYeses(night.record())).toMatchObject([
-      { outcome: 'violated', text: 'after the yes for kafka2 acknowledged records were lost: 15 of orders-0' },
+    expect(judgeYeses(runOf(night.record()))).toMatchObject([
+      { outcome: 'violated', text: 'acknowledged records were lost: 15 of orders-0; after the yes for kafka2' },
     ])
   })
 

@@ -1,6 +1,6 @@
 /**
  * Checks every alarm of a night with workloads against the producers' writes and the restarts. The cluster is healthy,
- * so unlike alarms.ts this also judges warnings and metrics, and a starved machine excuses nothing.
+ * so unlike judges/bad-news.ts this also judges warnings and metrics, and a starved machine excuses nothing.
  */
 import { brokerOf } from '../exporter.ts'
 import { eventsOf } from '../history.ts'
@@ -8,7 +8,7 @@ import { playedPeriodOf } from '../outages.ts'
 import { union, type Period } from '../periods.ts'
 import type { Attempt, EventOf, NightRecord, Signal } from '../record.ts'
 import { about, type Finding } from '../../../judges/finding.ts'
-import { STALLED_MS } from './grounds.ts'
+import { STALLED_MS } from '../run/grounds.ts'
 
 /** An alarm may outlast its cause by one poll at calm pace, and by the deadline of that poll. */
 const NOTICE_MS = 8_000

@@ -1,7 +1,8 @@
 /** Runs all of the oracle's checks on a night's record, and derives the night's result. */
+import { judgeImpacts } from '../../../judges/bad-news.ts'
+import { judgeRun } from '../../../judges/judge.ts'
 import type { NightRecord } from '../record.ts'
-import { judgeCriticals, judgeFiredAlerts, judgeImpacts } from './alarms.ts'
-import { judgeAlertComes } from './alert-comes.ts'
+import { runOf } from '../run/run.ts'
 import { judgeAlerts } from './alerts.ts'
 import { judgeDataLoss } from './data-loss.ts'
 import { judgeElectionLoss } from './election-loss.ts'
@@ -12,22 +13,15 @@ import { judgeNamedBrokers } from './named-broker.ts'
 import { judgeNextSteps } from './next-steps.ts'
 import { countAnswers, judgeNoes, type GateCounts } from './no.ts'
 import { judgeCanaryTopic, judgeLeftovers } from './planned-work.ts'
-import { judgeServing } from './serving.ts'
 import { judgeLinks, judgeStories } from './story.ts'
-import { judgeYeses } from './yes.ts'
 
 const judges = [
-  judgeYeses,
+  (record: NightRecord) => judgeRun(runOf(record)),
   judgeNoes,
   judgeNextSteps,
   judgeElectionLoss,
   judgeDataLoss,
-  judgeCriticals,
-  judgeImpacts,
-  judgeFiredAlerts,
-  judgeAlertComes,
   judgeAlerts,
-  judgeServing,
   judgeNamedBrokers,
   judgeCanaryTopic,
   judgeLeftovers,
@@ -40,7 +34,12 @@ const judges = [
  * The judges of a night with workloads. The others are left out, because they assume faults, shortened waits, or
  * producers that do not retry.
  */
-const judgesOfLoad = [judgeFalseAlarms, judgeImpacts, judgeCanaryTopic, judgeLinks]
+const judgesOfLoad = [
+  judgeFalseAlarms,
+  (record: NightRecord) => judgeImpacts(runOf(record)),
+  judgeCanaryTopic,
+  judgeLinks,
+]
 
 export interface Judgement extends GateCounts {
   /** A violation counts even if the night was aborted later. An aborted night never passes. */

@@ -9,7 +9,7 @@ import { overlaps, widened, without } from '../periods.ts'
 import { partitionsOf } from '../plan.ts'
 import type { NightRecord } from '../record.ts'
 import { about, type Finding } from '../../../judges/finding.ts'
-import { isCanaryOnlyClient, mayFailUnseen, STALLED_MS } from './grounds.ts'
+import { isCanaryOnlyClient, mayFailUnseen, STALLED_MS } from '../run/grounds.ts'
 import { FIRST_LOOK_MS } from './incidents.ts'
 
 export function judgeStories(record: NightRecord): Finding[] {

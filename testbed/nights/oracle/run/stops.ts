@@ -1,7 +1,5 @@
-/**
- * Checks that a stop after a yes loses no acknowledged record, even if the disk is replaced, and that clients recover
- * once leadership has moved.
- */
+/** What each stop after a yes cost: acknowledged records, even if the disk is replaced, or clients that did not recover. */
+import type { Doubt, Run } from '../../../judges/run.ts'
 import {
   eventsOf,
   isBrokerUp,
@@ -16,9 +14,9 @@ import {
 import { causeOf, lossesOf } from '../losses.ts'
 import { brokerIds, type PartitionPlan, type Setup } from '../plan.ts'
 import { COMMITS, type AllowedStop, type EventOf, type NightRecord } from '../record.ts'
-import { about, type Finding } from '../../../judges/finding.ts'
 
 type Stop = Omit<AllowedStop, 'kind'>
+type Cost = Run['stops'][number]['costs'][number]
 
 /** The longest handover: the quorum elects a leader, the stopped broker's session expires, and clients find the new leaders. */
 export const handoverMs = ({ sessionMs }: Setup): number => sessionMs + 9_000
@@ -51,20 +49,25 @@ export function isAccepted(record: NightRecord, { processes, accepted, signalled
   return accepted.some((reason) => covers[reason] === true)
 }
 
-export function judgeYeses(record: NightRecord): Finding[] {
-  return eventsOf(record, 'allowed-stop').map((stop) => judgeRecords(record, stop) ?? judgeClients(record, stop))
+export function stopsOf(record: NightRecord): Run['stops'] {
+  return eventsOf(record, 'allowed-stop').map((stop) => {
+    const cost = lostRecords(record, stop) ?? harmedClients(record, stop)
+    return {
+      at: stop.signalledAt,
+      text: `after the yes for ${stop.processes.join(', ')}`,
+      costs: cost === undefined ? [] : [cost],
+    }
+  })
 }
 
-function judgeRecords(record: NightRecord, stop: EventOf<'allowed-stop'>): Finding | undefined {
+function lostRecords(record: NightRecord, stop: EventOf<'allowed-stop'>): Cost | undefined {
   const losses = lossesOf(record).filter((loss) => {
     const cause = causeOf(record, loss)
     return cause.kind === 'allowed-stop' && cause.stop === stop && !isAcceptedLoss(record, stop, loss.partition)
   })
   if (losses.length === 0) return undefined
   const lost = losses.map(({ partition, acknowledged }) => `${acknowledged.length} of ${partition.name}`)
-  return about('yes', stop.signalledAt).violated(
-    `after the yes for ${stop.processes.join(', ')} acknowledged records were lost: ${lost.join(', ')}`,
-  )
+  return { kind: 'loses records', text: `acknowledged records were lost: ${lost.join(', ')}` }
 }
 
 /**
@@ -81,16 +84,17 @@ function isAcceptedLoss(record: NightRecord, stop: Stop, { name, replicas }: Par
   return stop.accepted.includes('only-copy') && !hasOtherCopy
 }
 
-function judgeClients(record: NightRecord, stop: EventOf<'allowed-stop'>): Finding {
-  const { held, violated, undecided } = about('yes', stop.signalledAt)
+function harmedClients(record: NightRecord, stop: EventOf<'allowed-stop'>): Cost | undefined {
   const harmed = harmedStreams(record, stop, stop.at)
-  const subject = `after the yes for ${stop.processes.join(', ')}`
-  if (harmed.length === 0) return held(`${subject} the clients went on`)
+  if (harmed.length === 0) return undefined
   const failures = harmed.map((stream) => `${stream} (${lastAttempt(record, stream, stop.at)?.error ?? 'no response'})`)
-  const seconds = Math.round((stop.at - stop.exitedAt) / 1_000)
-  const text = `${subject} these still failed ${seconds} s after the exit: ${failures.join(', ')}`
-  if (stop.at - stop.exitedAt < handoverMs(record.plan.setup)) return undecided(`${text}; the handover was not over`)
-  if (wasStarved(record, stop.signalledAt, stop.at)) return undecided(`${text}; the machine was starved`)
+  const text = `these still failed ${Math.round((stop.at - stop.exitedAt) / 1_000)} s after the exit: ${failures.join(', ')}`
+  return { kind: 'costs writes', text, doubt: doubtAbout(record, stop) }
+}
+
+function doubtAbout(record: NightRecord, stop: EventOf<'allowed-stop'>): Doubt {
+  if (stop.at - stop.exitedAt < handoverMs(record.plan.setup)) return 'the handover was not over'
+  if (wasStarved(record, stop.signalledAt, stop.at)) return 'the machine was starved'
   const died = eventsOf(record, 'act', stop.signalledAt, stop.at).find(({ verb }) => verb === 'died')
-  return died === undefined ? violated(text) : undecided(`${text}; ${died.process} exited by itself`)
+  return died && `${died.process} exited by itself`
 }

@@ -1,11 +1,11 @@
 /**
- * Checks that the exporter never says "serving" once acks=all writes have failed for 10 s at a leader that still
- * appends, or for 5 s at a leader through which the canary writes.
+ * The failures that the exporter must notice: acks=all writes that have failed for 10 s at a leader that still appends,
+ * or for 5 s at a leader through which the canary writes.
  */
+import type { Run } from '../../../judges/run.ts'
 import { eventsOf, hasFrozenDisk, latest, stateOf, viewOf, wasStarved } from '../history.ts'
 import { brokerProcess, partitionsOf } from '../plan.ts'
 import type { Attempt, NightRecord } from '../record.ts'
-import { about, type Finding } from '../../../judges/finding.ts'
 
 const APPENDING_LIMIT_MS = 10_000
 const CANARY_LIMIT_MS = 5_000
@@ -23,10 +23,10 @@ interface Outage {
   readonly beganAtThisLeader: boolean
 }
 
-export function judgeServing(record: NightRecord): Finding[] {
+export function failuresOf(record: NightRecord): Run['failures'] {
   return partitionsOf(record.plan.setup)
     .flatMap(({ name }) => outagesOf(record, name))
-    .flatMap((outage) => judgeOutage(record, outage))
+    .map((outage) => failureOf(record, outage))
 }
 
 function outagesOf(record: NightRecord, partition: string): Outage[] {
@@ -58,7 +58,7 @@ function leadershipAt(record: NightRecord, partition: string, at: number) {
   return { leader, state, hasCanary: canary.some((view) => view.leader === leader) }
 }
 
-function judgeOutage(record: NightRecord, outage: Outage): Finding[] {
+function failureOf(record: NightRecord, outage: Outage): Run['failures'][number] {
   const { partition, leader, hasCanary, failures } = outage
   const from = failures[0]?.sentAt ?? 0
   // Writes are known to fail only until the last failed one was sent: the leader may have recovered right after that.
@@ -66,30 +66,24 @@ function judgeOutage(record: NightRecord, outage: Outage): Finding[] {
   const appends = eventsOf(record, 'appended', from, until)
     .filter(({ partitions }) => partitions.includes(partition))
     .map(({ at }) => at)
-  const isDue = (at: number): boolean => (hasCanary && at - from >= CANARY_LIMIT_MS) || hasAppendedInVain(appends, at)
-  const dueAt = failures.find(({ sentAt }) => isDue(sentAt))?.sentAt
-  const claims = eventsOf(record, 'serving', from, until)
-  const wrong = claims.find(({ askedAt }) => isDue(askedAt))
-  const subject = `writes to ${partition} failed at broker ${leader} for ${seconds(until - from)}${hasCanary ? ', with the canary' : ''}`
-  if (wrong === undefined) {
-    if (dueAt === undefined) return []
-    const { held, undecided } = about('serving', dueAt)
-    if (latest(record, 'status', until)?.saysServing !== false) return [undecided(`${subject}; no status was read`)]
-    const lastAt = claims.at(-1)?.askedAt ?? from
-    return [held(`${subject}; "serving" ended after ${seconds(Math.max(0, lastAt - from))}`)]
+  const appendsInVain = appends.map((at) => ({
+    from: Math.max(at, (appends[0] ?? at) + APPENDING_LIMIT_MS),
+    until: Math.min(until, at + APPEND_EVERY_MS),
+  }))
+  const periods = [...(hasCanary ? [{ from: from + CANARY_LIMIT_MS, until }] : []), ...appendsInVain]
+  return {
+    from,
+    until,
+    kind: failures[0]?.error ?? '',
+    text: `writes to ${partition} failed at broker ${leader} for ${seconds(until - from)}${hasCanary ? ', with the canary' : ''}`,
+    noticeable: periods.filter((period) => period.from <= period.until),
+    doubtAt(at) {
+      if (wasStarved(record, at - APPENDING_LIMIT_MS, at)) return 'the machine was starved'
+      return appends.length > 0 || isLeadersFault(record, outage)
+        ? undefined
+        : 'the client may not have found the new leader'
+    },
   }
-  const { violated, undecided } = about('serving', wrong.at)
-  const text = `${subject}; "serving" was said after ${seconds(wrong.askedAt - from)}`
-  if (wasStarved(record, wrong.at - APPENDING_LIMIT_MS, wrong.at))
-    return [undecided(`${text}; the machine was starved`)]
-  if (appends.length === 0 && !isLeadersFault(record, outage))
-    return [undecided(`${text}; the client may not have found the new leader`)]
-  return [violated(text)]
-}
-
-function hasAppendedInVain(appends: readonly number[], at: number): boolean {
-  const [first, last] = [appends[0], appends.findLast((appendedAt) => appendedAt <= at)]
-  return first !== undefined && last !== undefined && at - first >= APPENDING_LIMIT_MS && at - last <= APPEND_EVERY_MS
 }
 
 /** After a failover a client with stale metadata can go on failing at the old leader, although Kafka has recovered. */

@@ -1,4 +1,5 @@
 /** The periods of a night in which bad news is true, and those in which the oracle cannot tell. */
+import type { Doubt, Ground, Run } from '../../../judges/run.ts'
 import {
   eventsOf,
   holdsThroughout,
@@ -14,18 +15,19 @@ import {
   votersUp,
   wasStarved,
 } from '../history.ts'
+import { lossesOf } from '../losses.ts'
 import { disturbancesOf, failureRuns, periodsWhen, proxyOutagesOf } from '../outages.ts'
 import { overlaps, union, type Period } from '../periods.ts'
-import { brokerProcess, TURN_SECONDS, votersOf } from '../plan.ts'
+import { brokerProcess, hasOperations, TURN_SECONDS, votersOf } from '../plan.ts'
 import type { NightRecord } from '../record.ts'
-import { handoverMs } from './yes.ts'
+import { handoverMs } from './stops.ts'
 
 /** A write or a commit that takes this long has stalled. */
 export const STALLED_MS = 1_000
 /** docs/reference/bench.md, "Failover and detection times": the longest bound for seeing a recovery. */
 const RECOVERY_MS = 6_000
 /** The bound for seeing a stopped broker or a new leader, from the same table as `RECOVERY_MS`. */
-export const CHANGE_MS = 1_000
+const CHANGE_MS = 1_000
 
 /**
  * Widens a period to when the exporter may report it. The exporter may see a failure before the client's next request
@@ -36,8 +38,17 @@ const noticed = ({ from, until }: Period, afterMs = RECOVERY_MS): Period => ({
   until: until + afterMs,
 })
 
+export function groundsOf(record: NightRecord): Pick<Run, 'grounds' | 'doubtAbout'> {
+  const harm = harmOf(record)
+  const loss = lossesOf(record).map(({ from }) => ({ from, until: Infinity }))
+  return {
+    grounds: { harm, fault: [...harm, ...unplannedLossesOf(record)], loss },
+    doubtAbout: (news, ground) => doubtAbout(record, news, ground),
+  }
+}
+
 /** When a client failed or stalled, or the quorum was lost. */
-export function harmOf(record: NightRecord): Period[] {
+function harmOf(record: NightRecord): Period[] {
   const failures = streamsOf(record).flatMap((stream) => failureRuns(record, stream))
   const stalls = record.attempts.filter(({ sentAt, doneAt }) => doneAt - sentAt >= STALLED_MS)
   const withoutQuorum = periodsWhen(record, (at) => votersUp(record, at).length < MAJORITY)
@@ -50,7 +61,7 @@ export function harmOf(record: NightRecord): Period[] {
 }
 
 /** When redundancy was reduced by something that no turn covers. */
-export function unplannedLossesOf(record: NightRecord): Period[] {
+function unplannedLossesOf(record: NightRecord): Period[] {
   const voters = votersOf(record.plan.setup)
   const isUnplanned = ({ from, until }: Period): boolean =>
     eventsOf(record, 'impairment', from, until).length > 0 ||
@@ -66,12 +77,18 @@ export function unplannedLossesOf(record: NightRecord): Period[] {
 }
 
 /** When a server was away or a replica was out of sync, for whatever reason. */
-export const lossesOfRedundancy = (record: NightRecord): Period[] =>
+const lossesOfRedundancy = (record: NightRecord): Period[] =>
   disturbancesOf(record, 'all').map((period) => noticed(period))
 
 /** Why bad news that no client confirms may still be true. */
-export function doubtAbout(record: NightRecord, news: Period): string | undefined {
+function doubtAbout(record: NightRecord, news: Period, ground: Ground): Doubt {
   const { setup } = record.plan
+  if (ground === 'loss')
+    return hasLostAnIsr(record, news.until)
+      ? 'the outage may have cost records that the oracle does not track'
+      : undefined
+  if (ground === 'fault' && !hasOperations(setup) && lossesOfRedundancy(record).some((loss) => overlaps(loss, news)))
+    return "this night's --alert.wait is shorter than a handover"
   const isDuring = (periods: readonly Period[]): boolean => periods.some((period) => overlaps(noticed(period), news))
   if (wasStarved(record, news.from - RECOVERY_MS, news.until + RECOVERY_MS)) return 'the machine was starved'
   if (proxyOutagesOf(record).some((cut) => isDuring([cut]) && !hasOutlivedSession(record, cut, news.from)))
@@ -106,7 +123,7 @@ function hasOutlivedSession(record: NightRecord, cut: Period, at: number): boole
  * Whether some partition was ever without a leader or a running ISR member. Kafka loses no committed record while one
  * member of the ISR keeps running.
  */
-export function hasLostAnIsr(record: NightRecord, until: number): boolean {
+function hasLostAnIsr(record: NightRecord, until: number): boolean {
   return !holdsThroughout(record, 0, until, (at) => {
     const view = latest(record, 'view', at)
     return Object.values({ ...view?.partitions, ...view?.canary }).every(
