@@ -65,7 +65,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['types',                 'gate',    'paired', 'the type check',                             shell('npm run typecheck')],
 
   ['faults-broker',         'release', 'paired', 'a broker pauses, or cannot start',           trial('faults pause pauses failed-starts failed-disk')],
-  ['stories-fixed',         'release', 'paired', 'the stories that once failed',               simulator('fixed-stories check-beside own-connections incidents report-judge')],
+  ['stories-fixed',         'release', 'paired', 'fixed stories, beside real runs',              simulator('real-runs fixed-stories check-beside own-connections incidents report-judge')],
   ['stories-random',        'release', 'paired', 'more random stories',                        trial('simulate --stories 150 --seed 1001')],
   ['rules',                 'release', 'paired', 'rules and dashboards, with promtool',        long('outputs/rules/ suites/dashboards/')],
   ['faults-requests',       'release', 'paired', 'slow, lost and refused requests',            trial('faults overload slow-authorizer lost-request own-connection')],

@@ -122,6 +122,6 @@ export const cases = {
       writeFileSync(file, settings)
       await cluster.act('start', UNIT)
     },
-    alerts: ['KafkaBrokerCrashLooping 2', 'KafkaBrokerDown 2'],
+    alerts: ['KafkaBrokerDown 2', 'KafkaBrokerCrashLooping 2'],
   },
 } as const satisfies Record<string, Case>
