@@ -1,7 +1,8 @@
 /** Loads product.ts with its src/ as one bundle, which runs much faster than modules that a loader has transformed. */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { compileFunction } from 'node:vm'
@@ -39,6 +40,12 @@ export function loadProduct(bundle: string): StartExporter {
   const run = compileFunction(readFileSync(bundle, 'utf8'), ['module', 'require'], { filename: bundle })
   Reflect.apply(run, undefined, [loaded, createRequire(import.meta.url)])
   return (loaded.exports as { startExporter: StartExporter }).startExporter
+}
+
+/** Bundles and loads this checkout. */
+export async function importProduct(): Promise<StartExporter> {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'kafka-ha-replay-'))
+  return loadProduct(await bundleProduct(thisCheckout, directory.path))
 }
 
 /** Unpacks the files of a commit that its bundle needs. */

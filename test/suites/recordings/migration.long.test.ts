@@ -1,23 +1,14 @@
 /** Replays one exporter of each trial in testbed/migration. It reads only the status, which keeps the replay cheap. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { beforeAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import type { StopAnswer } from '../../../src/answers/may-stop/answers.ts'
 import type { Status } from '../../../src/answers/status/status-json.ts'
 import { firing, nameOf } from '../../../testbed/migration/judge.ts'
 import type { Delivery } from '../../../testbed/monitoring/webhook.ts'
-import { bundleProduct, loadProduct, thisCheckout } from './bundle.ts'
-import type { Routes, StartExporter } from './exporter.ts'
+import { importProduct } from './bundle.ts'
+import type { Routes } from './exporter.ts'
 import { feed } from './replay.ts'
 
-let startExporter: StartExporter
-
-beforeAll(async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'kafka-ha-replay-'))
-  startExporter = loadProduct(await bundleProduct(thisCheckout, directory))
-  return () => rmSync(directory, { recursive: true, force: true })
-})
+const startExporter = await importProduct()
 
 function endOf(routes: Routes): object {
   const { level, turns } = routes.status() as Status

@@ -1,27 +1,17 @@
 /** The model of Kafka can be wrong. So each kind of fault must raise the same alerts in a story as on a real cluster. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { beforeAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import type { AlertSubject } from '../../../src/engine/tracking/faults/alerts.ts'
 import { Firings } from '../../../testbed/judges/alert-order.ts'
 import { importOnWire } from '../../../testbed/simulator/bundle.ts'
 import type { Story } from '../../../testbed/simulator/story.ts'
 import type * as Suite from '../../../testbed/simulator/suite.ts'
 import { cases } from '../../../testbed/trials/faults/cases.ts'
-import { bundleProduct, loadProduct, thisCheckout } from '../recordings/bundle.ts'
-import type { StartExporter } from '../recordings/exporter.ts'
+import { importProduct } from '../recordings/bundle.ts'
 import { feed } from '../recordings/replay.ts'
 import { pairs } from './real-runs.ts'
 
 const { play } = await importOnWire<typeof Suite>('suite.ts')
-let startExporter: StartExporter
-
-beforeAll(async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'kafka-ha-replay-'))
-  startExporter = loadProduct(await bundleProduct(thisCheckout, directory))
-  return () => rmSync(directory, { recursive: true, force: true })
-})
+const startExporter = await importProduct()
 
 /** Today's engine judges the recorded facts, so a change of an alert needs no new real run. */
 async function firingsOfRecording(name: string): Promise<Firings> {
