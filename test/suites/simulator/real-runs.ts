@@ -80,7 +80,8 @@ export const pairs: Readonly<Record<string, Pair>> = {
   },
   'ZooKeeper lost, and then a broker': {
     recording: 'zk-quorum-lost',
-    story: storyOf(zookeeper, [[65, ...voters('kill-voter')], [68, ...on('kill', 3)], [100, ...voters('start-voter')], [189, ...on('start', 3)], [210, end]]),
+    // The drill has no producer. With writes, the dead follower would leave the ISR before KafkaAcksAllWritesStalled is due.
+    story: storyOf({ ...zookeeper, topics: [{ ...testTopic, load: { writes: { bytesPerSecond: 0 } } }] }, [[65, ...voters('kill-voter')], [68, ...on('kill', 3)], [100, ...voters('start-voter')], [189, ...on('start', 3)], [210, end]]),
     alerts: ['KafkaQuorumLost', 'KafkaPartitionLeadersUnreachable', 'KafkaBrokerDown 3', 'KafkaAcksAllWritesStalled'],
   },
   'a broker that cannot fetch': {
