@@ -94,8 +94,8 @@ export const bounds = {
   /** A reading may be this old, plus `slowRoundTrips` times the time that a slow broker needs for each request. */
   maxAgeMs: 15_000,
   slowRoundTrips: 8,
-  /** A slow broker's silence shows later by this many of its responses: the one under way, and the two that it is given. */
-  silentRoundTrips: 3,
+  /** A slow broker's silence shows after this many of its response times. */
+  silentRoundTrips: 2,
   /** docs/topics/broker-threads.md: the request handlers that one fault may cost a broker. */
   handlers: 3,
   /** The same page: the time until all values are fresh after a fault that closed connections, and after any other. */

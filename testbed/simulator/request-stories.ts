@@ -37,9 +37,9 @@ export const requestStories: Readonly<Record<string, Story>> = {
     'kraft',
     [
       { after: 8, do: 'slow-requests', brokers: [1], requests: 'all', ms: 1_200 },
-      { after: 35, do: 'kill', broker: 2 },
+      { after: 20, do: 'kill', broker: 2 },
     ],
-    20,
+    30,
   ),
   overload: story('kraft', [{ after: 8, do: 'slow-requests', brokers: all, requests: 'all', ms: 3_500 }], 90),
   'one-lost-request': story(

@@ -4,10 +4,10 @@ import { bounds } from '../bounds.ts'
 import type { Exporter } from '../exporter.ts'
 import { brokerOf, nameOf, stepMs, type Partition } from '../kafka/cluster.ts'
 import type { WireFault } from '../kafka/request-faults.ts'
+import { canaryTopic } from '../story.ts'
 import type { Truth } from '../truth.ts'
 import { isAmong, type BrokerServer, type Sent } from '../wire/broker.ts'
 import { monoNow, now } from '../wire/clock.ts'
-import { noticeableFailures } from './client.ts'
 import type { Moment, Objection } from './invariant.ts'
 
 /** Each process counts by itself. */
@@ -107,12 +107,19 @@ export function* slowBrokerIsRead({ truth: { cluster, sight }, outputs }: Moment
   }
 }
 
+/** For how long the exporter has been running and connected. */
+const seeingMs = ({ cluster, sight, hiddenUntil }: Truth): number =>
+  cluster.now - Math.max(sight.stalledUntil, cluster.watchedSince, hiddenUntil)
+
 /** Only a broker's own slowness may delay the news that it has stopped. */
 export function* deadBrokerIsShown(moment: Moment): Iterable<Objection> {
-  const { cluster, sight, hiddenUntil, neverListed } = moment.truth
-  const { brokers: rows, status } = moment.outputs
-  const seeingMs = cluster.now - Math.max(sight.stalledUntil, cluster.watchedSince, hiddenUntil)
-  if (!sight.isImpaired || seeingMs < bounds.silenceMs) return
+  if (!moment.truth.sight.isImpaired || seeingMs(moment.truth) < bounds.silenceMs) return
+  yield* killIsShown(moment)
+  yield* silentLeaderIsShown(moment)
+}
+
+function* killIsShown({ truth: { cluster, neverListed }, outputs }: Moment): Iterable<Objection> {
+  const { brokers: rows, status } = outputs
   for (const { id, process, since, wasKilled } of cluster.brokers) {
     const isKnown = !neverListed.has(id) && cluster.partitions.some(({ replicas }) => replicas.includes(id))
     if (process !== 'down' || !wasKilled || !isKnown || cluster.now - since < bounds.exitMs) continue
@@ -125,10 +132,18 @@ export function* deadBrokerIsShown(moment: Moment): Iterable<Objection> {
     if (isRepairLater && step?.kind === 'broker' && step.targets.every(isOnlySlow))
       yield ['a slow broker comes before a dead one', step.text]
   }
-  if (!['ok', 'warning'].includes(status.level)) return
-  for (const { partition, noticedMs, text } of noticeableFailures(moment)) {
-    if (partition.write !== 'leader_down' || brokerOf(cluster, partition.leader).disk !== 'ok') continue
-    if (Math.min(noticedMs, seeingMs) >= bounds.silentRoundTrips * sight.responseMs(partition.leader))
-      yield ['serving while a leader answers nothing', text]
+}
+
+/** A slow broker is given two of its response times, and a prompt one no more than usual. */
+function* silentLeaderIsShown({ truth, outputs: { status } }: Moment): Iterable<Objection> {
+  const { cluster, sight, writes } = truth
+  if (status.level !== 'ok' && status.level !== 'warning') return
+  for (const { partition, outcome, since } of writes) {
+    if (outcome !== 'leader_down' || partition.topic === canaryTopic) continue
+    const { id, process, hasFreeHandler } = brokerOf(cluster, partition.leader)
+    const silentMs = Math.min(cluster.now - since, seeingMs(truth))
+    const limitMs = Math.max(bounds.silenceMs, bounds.silentRoundTrips * sight.responseMs(id) + bounds.exitMs)
+    if ((process === 'paused' || !hasFreeHandler) && silentMs > limitMs)
+      yield ['serving while a leader answers nothing', `${nameOf(partition)}: ${status.summary}`]
   }
 }
