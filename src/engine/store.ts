@@ -129,7 +129,7 @@ const repeatingSources: ReadonlySet<FactName> = new Set([
 ])
 
 /**
- * The sources whose repeated facts do not change the history, so that a postponed repeat only needs to update the view.
+ * The sources whose repeated facts do not change the history, so that a repeat only needs to update the view.
  */
 const inertSources: ReadonlySet<FactName> = new Set(['logs', 'coordinators', 'epochs', 'elr', 'certificates'])
 
@@ -163,6 +163,13 @@ interface Arrival {
   readonly name: FactName
   readonly observed: Observed<unknown>
   readonly at: Instant
+  /** The fact is a repeat of one of the `inertSources`. */
+  readonly isInert: boolean
+}
+
+/** The result of one source's poll. */
+export interface Report extends PollReport {
+  readonly name: FactName
 }
 
 export class Store {
@@ -375,34 +382,48 @@ export class Store {
   }
 
   accept<Name extends FactName>(name: Name, report: PollReport<Facts[Name]>): void {
+    this.acceptAll([{ name, ...report }])
+  }
+
+  /** Accepts the reports of different sources, and judges once. */
+  acceptAll(all: readonly Report[]): void {
     const now = this.#now()
-    const { fact, startedAt } = report
-    const last = this.#postponed.get(name)?.observed ?? this.#state.view[name]
-    const isRepeat = fact !== undefined && fact === last?.value && repeatingSources.has(name)
-    const isTooSoon = isRepeat && frequentSources.has(name) && startedAt.mono - last.at.mono < minRepeatIntervalMs
-    const mayRepeat = isRepeat || (name === 'topology' && fact !== undefined)
-    const canWait =
-      isTooSoon || (mayRepeat && this.#mayPostpone(now) && (isRepeat || this.#isSameTopology(fact as Topology)))
+    const reports = all.filter((report) => !this.#isTooSoon(report))
+    const canWait = reports.every((report) => this.#canWait(report, now))
     try {
       if (!canWait) this.catchUp()
     } finally {
-      this.#counters.get(name)?.polled(report, now)
+      for (const report of all) this.#counters.get(report.name)?.polled(report, now)
     }
-    if (isTooSoon) return
-    const { view, history } = this.#state
-    if (fact === undefined) {
-      this.#update({ view, history }, now)
-      return
+    for (const report of reports) {
+      const { name, fact, startedAt } = report
+      this.#postponedAt = now
+      if (fact === undefined) continue
+      const isInert = inertSources.has(name) && this.#isRepeat(report)
+      // Delete first, to keep the map in the order of arrival.
+      this.#postponed.delete(name)
+      this.#postponed.set(name, { name, observed: { value: fact, at: startedAt }, at: now, isInert })
     }
-    const arrival: Arrival = { name, observed: { value: fact, at: startedAt }, at: now }
-    if (!canWait) {
-      this.#update(this.#apply({ view, history }, arrival), now)
-      return
-    }
-    // Delete first, to keep the map in the order of arrival.
-    this.#postponed.delete(name)
-    this.#postponed.set(name, arrival)
-    this.#postponedAt = now
+    if (!canWait) this.catchUp()
+  }
+
+  #lastFact(name: FactName): Observed<unknown> | undefined {
+    return this.#postponed.get(name)?.observed ?? this.#state.view[name]
+  }
+
+  #isRepeat({ name, fact }: Report): boolean {
+    return fact !== undefined && fact === this.#lastFact(name)?.value && repeatingSources.has(name)
+  }
+
+  #isTooSoon(report: Report): boolean {
+    const sinceLastMs = report.startedAt.mono - (this.#lastFact(report.name)?.at.mono ?? -Infinity)
+    return frequentSources.has(report.name) && sinceLastMs < minRepeatIntervalMs && this.#isRepeat(report)
+  }
+
+  #canWait(report: Report, now: Instant): boolean {
+    const { name, fact } = report
+    if (name !== 'topology') return this.#isRepeat(report) && this.#mayPostpone(now)
+    return fact !== undefined && this.#mayPostpone(now) && this.#isSameTopology(fact as Topology)
   }
 
   /** Judges now, without a new fact, because facts go stale as time passes. Call this before answering a request. */
@@ -431,8 +452,7 @@ export class Store {
     if (this.#options.judgesAlways === true || this.mode === 'alert') return false
     if (now.mono >= this.#steadyUntil) this.catchUp()
     if (now.mono >= this.#steadyUntil || hasClockMoved(this.#state.at, now)) return false
-    const { view } = this.#state
-    return !factNames.some((name) => this.#isStale(name, this.#postponed.get(name)?.observed ?? view[name], now))
+    return !factNames.some((name) => this.#isStale(name, this.#lastFact(name), now))
   }
 
   #isSameTopology(topology: Topology): boolean {
@@ -451,15 +471,24 @@ export class Store {
     this.#postponed.clear()
     this.#postponedAt = undefined
     let known: ViewAndHistory = this.#state
+    const errors: unknown[] = []
     for (const arrival of arrivals) {
-      const { name, observed } = arrival
-      // The last arrival is always applied, because that also drops from the history what has expired.
-      const isInert = inertSources.has(name) && arrival !== arrivals.at(-1)
-      known = isInert
-        ? { view: { ...known.view, [name]: observed }, history: known.history }
-        : this.#apply(known, arrival)
+      const { name, observed, isInert } = arrival
+      try {
+        // The last arrival is always applied, because that also drops from the history what has expired.
+        known =
+          isInert && arrival !== arrivals.at(-1)
+            ? { view: { ...known.view, [name]: observed }, history: known.history }
+            : this.#apply(known, arrival)
+      } catch (error) {
+        // A fact that causes an exception must not take the facts of other sources with it.
+        errors.push(error)
+      }
     }
     this.#update(known, at)
+    if (errors.length === 0) return
+    this.#steadyUntil = -Infinity
+    throw errors[0]
   }
 
   /** Judges now, after a change that no source has reported. */
@@ -470,8 +499,6 @@ export class Store {
   }
 
   #apply({ view, history }: ViewAndHistory, { name, observed, at }: Arrival): ViewAndHistory {
-    // Reset this first, so that the cluster no longer counts as steady if applying the fact throws.
-    this.#steadyUntil = -Infinity
     const isFromBrokers = name === 'liveness' || name === 'topology'
     const known = (isFromBrokers ? this.#snapshot?.applyTo(history) : undefined) ?? history
     if (isFromBrokers) this.#snapshot = undefined

@@ -10,7 +10,7 @@ import { factNames, sources, type FactName, type Pace, type Scraper } from '../m
 import { isScraped, overload } from '../collect/net/event-loop.ts'
 import { BrokerSource } from '../collect/sources/broker-source.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
-import { sliceToJudge } from '../collect/sources/capacity.ts'
+import { isLarge, sliceToJudge } from '../collect/sources/capacity.ts'
 import {
   ClusterAccess,
   createCatchUp,
@@ -29,6 +29,7 @@ import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.t
 import { triggered } from '../engine/pace.ts'
 import { progressSources } from '../engine/questions/what-if/freshness.ts'
 import { ProbeHandover } from './probe-handover.ts'
+import { maxWaitMs, ReportBatch } from './report-batch.ts'
 
 export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf' | 'isOneShot'> {
   readonly clock: Clock
@@ -40,7 +41,7 @@ export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf' | 'isOneSh
   readonly mayBlockBroker?: (state: State) => boolean
 }
 
-type AnyRunner = Refreshable & { start(firstBeatAt: number): void; trigger(): void; stop(): Promise<void> }
+type AnyRunner = Refreshable & Pick<Runner<unknown>, 'start' | 'trigger' | 'pollsWithin' | 'stop'>
 
 export class RunningSources {
   readonly #store: Store
@@ -53,6 +54,10 @@ export class RunningSources {
   /** The counters of each source. They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
   readonly #schedules = new ScrapeSchedules()
+  readonly #batch = new ReportBatch(
+    (reports) => this.#store.acceptAll(reports),
+    () => [...this.#runners.values()].filter((runner) => runner.pollsWithin(maxWaitMs)).length,
+  )
   #config: Config
   #canary: CanarySource | undefined
   #handover: ProbeHandover | undefined
@@ -100,6 +105,7 @@ export class RunningSources {
   }
 
   async stop(): Promise<void> {
+    this.#batch.flush()
     this.#phase = 'stopped'
     this.#access.capacityShare?.release()
     const stopped = [...this.#runners.values()].reverse().map((runner) => runner.stop())
@@ -132,6 +138,8 @@ export class RunningSources {
 
   /** Calls must not overlap. */
   async reconfigure(config: Config): Promise<void> {
+    // No report of an old source may reach the store after its removal or handover.
+    this.#batch.flush()
     const before = this.#config
     this.#config = config
     const { kafka } = this.#access
@@ -200,6 +208,9 @@ export class RunningSources {
       quotaWaitMs: () => (source instanceof BrokerSource ? source.quotaWaitMs : 0),
       beforeScrapes: sources[name].precedesScrapes && new PollsBeforeScrapes(this.#schedules),
       takeBusyMs: () => counters.takeBusyMs(),
+      // A large cluster's facts are judged one by one, because together they would block the event loop too long.
+      reportTogether: (report) =>
+        handover() === undefined && !isLarge(store.state.view) ? this.#batch.add({ name, ...report }) : undefined,
       report: (report) => {
         const current = handover()
         if (current === undefined) store.accept(name, report)

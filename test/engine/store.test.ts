@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { State } from '../../src/engine/store.ts'
+import type { Report, State } from '../../src/engine/store.ts'
 import { down, liveness, offsets, topology, up } from '../../testbed/scenes/facts.ts'
 import { startedAt, TestStore, kafkaSources } from '../../testbed/scenes/state.ts'
 
@@ -152,6 +152,39 @@ describe('listeners', () => {
       .receives('topology', topology({ brokers: [] }))
       .tick(100_000)
     expect(held).toEqual(copy)
+  })
+})
+
+describe('facts that arrive together', () => {
+  const reportOf = (store: TestStore, name: Report['name'], fact: unknown): Report => {
+    return { name, fact, startedAt: store.now, tookMs: 0, failure: undefined }
+  }
+  const failedOver = topology({ topics: { t: [{ leader: 2, replicas: [1, 2], isr: [2] }] } })
+  const oneDown = liveness({ 1: down(), 2: up(), 3: up() })
+
+  it('are judged once, with the same verdicts as one by one', () => {
+    const [store, reference] = [healthy().pass(1_000), healthy().pass(1_000)]
+    const states: State[] = []
+    store.store.subscribe((after) => states.push(after))
+    store.store.acceptAll([
+      reportOf(store, 'liveness', oneDown),
+      reportOf(store, 'topology', failedOver),
+      reportOf(store, 'offsets', undefined),
+    ])
+    reference.receives('liveness', oneDown).receives('topology', failedOver).receives('offsets', undefined)
+    expect(states).toHaveLength(1)
+    expect(store.state.judgement.brokers.get(1)?.state).toBe('down')
+    expect(store.state.judgement.brokers).toEqual(reference.state.judgement.brokers)
+    expect(store.state.conditions).toEqual(reference.state.conditions)
+    expect(store.state.sources).toEqual(reference.state.sources)
+  })
+
+  it('are judged even if one of them causes an exception', () => {
+    const store = healthy().pass(1_000)
+    const reports = [reportOf(store, 'topology', {}), reportOf(store, 'liveness', oneDown)]
+    expect(() => store.store.acceptAll(reports)).toThrow(TypeError)
+    expect(store.state.view.topology?.value).toBe(cluster)
+    expect(store.state.judgement.brokers.get(1)?.state).toBe('down')
   })
 })
 

@@ -54,8 +54,11 @@ export class Store extends store.Store {
     recorded({ kind: 'remove_source', source }, () => super.removeSource(source))
   }
 
-  override accept: store.Store['accept'] = (source, report) =>
-    recorded({ kind: 'poll', source, ...report } as Poll, () => super.accept(source, report))
+  /** Judges each report on its own, as its replay will. */
+  override acceptAll(reports: readonly store.Report[]): void {
+    for (const { name, ...report } of reports)
+      recorded({ kind: 'poll', source: name, ...report } as Poll, () => super.acceptAll([{ name, ...report }]))
+  }
 
   override reconfigure(options: Parameters<store.Store['reconfigure']>[0]): void {
     recorded({ kind: 'reload', configFile: configFile() }, () => super.reconfigure(options))

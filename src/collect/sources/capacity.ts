@@ -181,6 +181,9 @@ export const fleetCapacity = new FleetCapacity(process.constrainedMemory())
  * between two yields to the event loop) may last.
  */
 const largePartitions = 20_000
+
+export const isLarge = ({ lastTopology }: View): boolean =>
+  (lastTopology?.partitions.leader.length ?? 0) >= largePartitions
 /** The owner of the slices in which the poll results of small clusters are evaluated. */
 const judgements = {}
 
@@ -189,9 +192,9 @@ const judgements = {}
  * need not wait. The result of a probe never waits, so that one large cluster does not delay the news of a failed
  * broker in another.
  */
-export function sliceToJudge(fact: FactName, { lastTopology }: View): Promise<void> | undefined {
+export function sliceToJudge(fact: FactName, view: View): Promise<void> | undefined {
   if (fact === 'liveness') return undefined
-  if ((lastTopology?.partitions.leader.length ?? 0) >= largePartitions) return nextLongSlice()
+  if (isLarge(view)) return nextLongSlice()
   // In an overload, small clusters wait for a slice too. A source does not poll while it waits, so the polls slow down,
   // and the iterations of the event loop stay short.
   return overload.holds ? nextSlice(judgements) : undefined

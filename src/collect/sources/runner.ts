@@ -40,6 +40,11 @@ export interface RunnerDeps<Fact> {
   readonly beforeScrapes?: PollsBeforeScrapes | undefined
   /** Returns a promise if the report has to wait for a slice of the event loop. */
   readonly sliceToReport?: () => Promise<void> | undefined
+  /**
+   * Offers the report to be judged together with those of other sources. Resolves with the ms that judging took.
+   * Returns undefined if the report has to be judged alone, through `report`.
+   */
+  readonly reportTogether?: (report: PollReport<Fact>) => Promise<number> | undefined
   readonly report: (report: PollReport<Fact>) => void
   /** Called with an unexpected exception, such as one from `report`. */
   readonly onUnexpectedError: (error: unknown) => void
@@ -65,6 +70,8 @@ const closeTimeoutMs = 2_000
  * then wake the process together. That saves CPU, because waking up costs more than most polls do.
  */
 const beatMs = 500
+/** The beat at alert pace. Polls on one beat end together, so their facts are judged once (server/report-batch.ts). */
+const alertBeatMs = 250
 /**
  * The first poll after the alert pace is moved forward to a multiple of this time, which is the calm interval of most
  * sources.
@@ -159,6 +166,11 @@ export class Runner<Fact> {
     this.#scheduleNext(performance.now())
   }
 
+  /** Whether a poll is running, or is due within this time. */
+  pollsWithin(ms: number): boolean {
+    return !this.#stopped && (this.#isPolling || this.#dueAt <= performance.now() + ms)
+  }
+
   trigger(): void {
     if (this.#isPolling) this.#isTriggered = true
     else this.#scheduleNext(Math.min(this.#startedAt + this.#cooldownMs, this.#move?.at ?? Infinity))
@@ -239,7 +251,7 @@ export class Runner<Fact> {
   }
 
   async #poll(): Promise<void> {
-    const { clock, report, view } = this.#deps
+    const { clock, view } = this.#deps
     this.#isPolling = true
     this.#isTriggered = false
     this.#waitingSince = undefined
@@ -262,11 +274,9 @@ export class Runner<Fact> {
     if (this.#stopped) return
     const detail = `no result within ${waitedMs} ms`
     const late = { fact: undefined, failure: { reason: 'deadline' as const, detail } }
-    const reportedAt = performance.now()
     let judgedMs = 0
     try {
-      report({ startedAt, tookMs: clock().mono - startedAt.mono, ...(outcome ?? late) })
-      judgedMs = performance.now() - reportedAt
+      judgedMs = await this.#report({ startedAt, tookMs: clock().mono - startedAt.mono, ...(outcome ?? late) })
       const committed = outcome?.fact === undefined ? undefined : this.#source.committed?.()
       if (committed !== undefined) await deadline(committed, pace.deadlineMs)
     } catch (error) {
@@ -279,6 +289,15 @@ export class Runner<Fact> {
     this.#current = undefined
     this.#isPolling = false
     this.#scheduleNext(this.#nextPollAt(judgedMs))
+  }
+
+  /** Returns the ms that judging the report took. */
+  #report(report: PollReport<Fact>): Promise<number> | number {
+    const judged = this.#deps.reportTogether?.(report)
+    if (judged !== undefined) return judged
+    const startedAt = performance.now()
+    this.#deps.report(report)
+    return performance.now() - startedAt
   }
 
   /**
@@ -312,7 +331,7 @@ export class Runner<Fact> {
     const cooledDownAt = this.#startedAt + this.#cooldownMs
     const countedFrom = this.#takeCountedStart()
     if (this.#isTriggered) return this.#moveToScrape(countedFrom, cooledDownAt) ?? cooledDownAt
-    const beat = this.#wasAlert && calmMs >= longBeatMs ? longBeatMs : beatMs
+    const calmBeat = this.#wasAlert && calmMs >= longBeatMs ? longBeatMs : beatMs
     this.#wasAlert = this.#deps.mode() === 'alert'
     const affordableMs = Math.min(this.#bulkCostMs * bulkShare, calmMs)
     const intervalMs = this.#wasAlert ? Math.max(alertMs, affordableMs) : calmMs
@@ -329,10 +348,10 @@ export class Runner<Fact> {
     const movedAt = isAfterChange ? this.#moveToScrape(countedFrom, cooledDownAt) : undefined
     const scrapeAt = movedAt ?? beforeScrapeAt
     if (scrapeAt !== undefined) return scrapeAt
-    if (this.#wasAlert) return Math.max(this.#startedAt + intervalMs, cooledDownAt)
-    const dueAt = this.#startedAt + calmMs
+    const beat = this.#wasAlert ? alertBeatMs : calmBeat
+    const dueAt = this.#startedAt + intervalMs
     const beats = Math.floor((dueAt + timerSlackMs - this.#firstBeatAt) / beat)
-    return Math.max(calmMs < beatMs ? dueAt : this.#firstBeatAt + beats * beat, cooledDownAt)
+    return Math.max(intervalMs < beat ? dueAt : this.#firstBeatAt + beats * beat, cooledDownAt)
   }
 
   /**

@@ -43,6 +43,14 @@ describe('pace', () => {
     expect((await polls.started(1_100)).starts).toHaveLength(3)
   })
 
+  it('returns to a shared beat at alert pace too, and then keeps its interval', async () => {
+    const polls = new Polls(quick)
+    polls.mode = 'alert'
+    await polls.started(830)
+    polls.runner.trigger()
+    expect(seconds(await polls.pass(1_500))).toEqual([0, 0.5, 0.83, 1.25, 1.75, 2.25])
+  })
+
   it('a poll that outlasts the interval is followed immediately by the next, without overlap', async () => {
     const polls = new Polls(() => after(1_200, 'fact'))
     polls.mode = 'alert'
