@@ -5,6 +5,8 @@ import { forecastCards } from '../../../../src/outputs/web/pages/forecast-cards.
 import { riskReportOf } from '../../../../src/answers/risks/report.ts'
 import { markup } from '../../../../src/model/text/html.ts'
 import { FillingDisks, flood, gib, steady } from '../../../support/filling-disks.ts'
+import { checkFamilies } from '../../../../src/outputs/metrics/checks.ts'
+import { TopicLabels } from '../../../../src/outputs/metrics/labels.ts'
 
 const nearlyFull = { topics: { audit: 99 * gib, 'debug-logs': gib / 2 } }
 const { state } = new FillingDisks().play(11, (broker, minute) =>
@@ -24,7 +26,9 @@ it('lists a disk with a date before one without', () => {
 })
 
 it('exports the same list', () => {
-  const lines = forecastFamilies.flatMap((family) =>
+  const ofChecks = checkFamilies(new TopicLabels(() => true), () => true)
+  const families = [...forecastFamilies, ...ofChecks.filter(({ name }) => name === 'kafka_ha_log_dir_full_in_seconds')]
+  const lines = families.flatMap((family) =>
     [...family.rows(state)].map((row) => `${family.name}{${row.labels}} ${row.value}`),
   )
   expect(lines).toMatchInlineSnapshot(`
