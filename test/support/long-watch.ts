@@ -16,6 +16,7 @@ import { exposition, series } from '../../testbed/scenes/exposition.ts'
 import * as facts from '../../testbed/scenes/facts.ts'
 import { logFile, logsOf } from '../../testbed/scenes/logs.ts'
 import { logLine, parsedLog } from './parsed-log.ts'
+import { checkAlerts } from '../../src/checks/all.ts'
 
 export const minute = 60_000
 const stepMs = 15_000
@@ -112,7 +113,7 @@ export class LongWatch {
   get findings(): readonly string[] {
     return this.exporter.cluster.view
       .status()
-      .findings.flatMap(({ runbook = '', text }) => (isOurs(runbook) ? text : []))
+      .findings.flatMap(({ runbook = '', text }) => (checkAlerts.has(runbook) ? text : []))
   }
 
   get risks(): ReturnType<typeof riskReportOf> {
@@ -172,6 +173,3 @@ export class LongWatch {
     for (const [name, fact] of Object.entries(this.further)) report(name as FactName, fact)
   }
 }
-
-const isOurs = (runbook: string): boolean =>
-  ['KafkaCompactionStopped', 'KafkaProducerIdFlood', 'KafkaTopicSilent'].includes(runbook)
