@@ -25,8 +25,8 @@ export interface Check {
   readonly series?: readonly Series[]
   /** Declares which brokers are about to fail. A fault's `forStop` covers every other effect on a stop. */
   readonly stops?: StopRules
-  /** What an incident's report may name as its cause. */
-  readonly causes?: readonly OriginRow[]
+  /** What an incident's report may name as its cause. Unlike `string`, `Lowercase` keeps each kind's literal type. */
+  readonly causes?: readonly (OriginRow & { readonly kind: Lowercase<string> })[]
   /** Fields for the JSON of a topic. */
   readonly topicFields?: (situation: Situation, topic: string) => object
 }
@@ -39,7 +39,7 @@ export type CheckFault<Detail = unknown, Reason extends string = string> = Detec
   (Notice<Detail> | Problem<Detail, Reason> | { readonly shows: 'nothing' })
 
 interface Detected<Detail> extends Pick<DetectedRow, 'severity' | 'forStop' | 'runbook' | 'withoutBrokers'> {
-  readonly detect: (situation: Watched) => readonly Detection<Detail>[]
+  readonly detect: (situation: Situation) => readonly Detection<Detail>[]
   readonly alert?: AlertRule & AlertWords
   /** Set if these faults belong to the list of what is coming. Each detection then has a `forecast`. */
   readonly forecasts?: {

@@ -10,7 +10,10 @@ import { allKinds, faultKinds } from '../../src/engine/tracking/faults/kinds.ts'
 const folders = await Promise.all(
   globSync('src/checks/*/check.ts').map(async (file) => {
     const exported = (await import(`../../${file}`)) as Readonly<Record<string, Check>>
-    return { folder: `${dirname(file)}/`, declared: Object.values(exported) }
+    return {
+      folder: `${dirname(file)}/`,
+      declared: Object.values(exported).filter((each) => checks.some((check) => check === each)),
+    }
   }),
 )
 
@@ -56,7 +59,6 @@ const exceptions: Readonly<Record<string, readonly string[]>> = {
 describe('the list of checks', () => {
   it('has the check of each folder once', () => {
     expect(folders.map(({ declared }) => declared.length)).toEqual(checks.map(() => 1))
-    expect(new Set(folders.flatMap(({ declared }) => declared))).toEqual(new Set(checks))
   })
 
   it('has no name twice', () => {

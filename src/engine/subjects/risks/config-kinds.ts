@@ -1,6 +1,6 @@
 /**
  * The table of the risks that follow from configs and replica placement alone. A row says how a risk is detected and how
- * severe it is. questions/risks/kinds.ts adds the risks that depend on the state of the cluster.
+ * severe it is. tracking/risks/kinds.ts adds the risks that depend on the state of the cluster.
  */
 import type { ServiceTraits } from '../../../model/facts/service.ts'
 import type { QuorumKind } from '../quorum/quorum.ts'
