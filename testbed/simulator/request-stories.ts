@@ -10,7 +10,11 @@ function story(mode: Setup['mode'], faults: readonly TimedAct[], seconds: number
   }
 }
 
+const verySlow = story('kraft', [{ after: 15, do: 'slow-requests', brokers: [3], requests: 'all', ms: 12_000 }], 160)
+
 export const requestStories: Readonly<Record<string, Story>> = {
+  /** The canary's missed deadlines from before the slowness was measured made the status critical for minutes. */
+  'canary-through-slow-broker': { ...verySlow, setup: { ...verySlow.setup, canary: true } },
   /** The exporter stayed blind after the fault. */
   'proxy-closes-large-responses': story(
     'kraft',

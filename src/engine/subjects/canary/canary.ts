@@ -168,7 +168,10 @@ function lastingFailure(
   const since = failures?.since ?? unansweredSince
   if (since === undefined || view.canary === undefined) return undefined
   const responseMs = canaryResponseMs(view, cluster.topology, view.canary.value.topic, id)
-  if (now.mono - since.mono < stretchedWaitMs(minFailureMs, responseMs)) return undefined
+  // Through a slow broker, one attempt can take minutes. The wait for it is no evidence that writes still fail.
+  const isWaiting = responseMs > 0 && unansweredSince === undefined && last !== undefined
+  const failedUntil = isWaiting ? Math.min(now.mono, last.sentAt.mono + view.canary.value.intervalMs) : now.mono
+  if (failedUntil - since.mono < stretchedWaitMs(minFailureMs, responseMs)) return undefined
   const error = last?.error ?? 'no_response'
   if (isSetupError(error)) return undefined
   const hasTimedOut = error === 'no_response' || error === 'not_replicated' || error === 'not_read_back'

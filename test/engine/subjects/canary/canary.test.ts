@@ -63,6 +63,15 @@ describe('failing writes', () => {
     expect(causes(scene.play(1))).toEqual([])
   })
 
+  it.each([
+    ['is still under way', 'none', []],
+    ['fails too', { error: 'unreachable' }, ['2 leader_unreachable']],
+  ] as const)('a broker turns slow and misses the short deadlines, and the next attempt %s', (_, next, expected) => {
+    const scene = healthy().play(2, only(2, { error: 'unreachable' }))
+    scene.slow = new Map([[textOf(2), { probeMs: 2_000 }]])
+    expect(causes(scene.play(30, only(2, next)))).toEqual(expected)
+  })
+
   it('a leader that answers probes but not the write does not write, for as long as the write hangs', () => {
     const scene = healthy().play(3, only(3, 'hangs'))
     expect(causes(scene)).toEqual(['3 leader_not_writing'])
