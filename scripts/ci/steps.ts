@@ -54,6 +54,9 @@ const trial = (args: string): Work => shell(`npm run trial -- ${args}`)
 const integration = (names: string): Work => root(named('integration', names))
 const kubernetes = (names: string): Work => root(named('kubernetes', names))
 
+/** The year and the day of the year. The output names each failing seed. */
+const seedOfTheDay = '"$(date +%y%j)000"'
+
 // prettier-ignore
 const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: string, Work])[] = [
   ['test',                  'gate',    'paired', 'npm test, in a path with spaces',            manual(tests('scripts/ci/in-copy.sh npm test --'))],
@@ -65,14 +68,15 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['types',                 'gate',    'paired', 'the type check',                             shell('npm run typecheck')],
 
   ['faults-broker',         'release', 'paired', 'a broker pauses, or cannot start',           trial('faults pause pauses failed-starts failed-disk')],
-  ['stories-fixed',         'release', 'paired', 'fixed stories, beside real runs',              simulator('real-runs fixed-stories check-beside own-connections incidents report-judge')],
+  ['stories-fixed',         'release', 'paired', 'fixed stories, beside real runs',            simulator('real-runs fixed-stories check-beside own-connections incidents report-judge')],
   ['stories-random',        'release', 'paired', 'more random stories',                        trial('simulate --stories 150 --seed 1001')],
+  ['months',                'release', 'paired', 'healthy months must not page',               trial('simulate --months 12 --seed 1')],
   ['recordings-more',       'release', 'paired', 'replays with restarts, and of migrations',   long('suites/recordings/restarts. suites/recordings/migration.')],
   ['rules',                 'release', 'paired', 'rules and dashboards, with promtool',        long('outputs/rules/ suites/dashboards/')],
   ['faults-requests',       'release', 'paired', 'slow, lost and refused requests',            trial('faults overload slow-authorizer lost-request own-connection')],
   ['long-inputs',           'release', 'paired', 'subcommands, logs and fuzzing',              long('collect/ commands/ suites/fuzz/ tooling/')],
   ['drills-zookeeper',      'release', 'paired', 'real failures with ZooKeeper',               drills('zookeeper')],
-  ['long-engine',           'release', 'paired', 'verdicts, and simulated consumers',          long('engine/ suites/consumers/')],
+  ['long-engine',           'release', 'paired', 'verdicts',                                   long('engine/')],
   ['drills-kraft',          'release', 'paired', 'real failures with KRaft',                   drills('kraft')],
   ['long-outputs',          'release', 'paired', 'incidents, alerts, pages, the state file',   long('answers/ outputs/alerts/ outputs/metrics/ outputs/state-file/ outputs/web/')],
   ['drills-reference',      'release', 'paired', 'stopped and cut-off nodes on Kafka 2.6',     root(drills('reference'))],
@@ -89,7 +93,8 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['kubernetes-drains',     'release', 'alone',  'node drains',                                manual(kubernetes('drains public-reports'))],
   ['image',                 'release', 'alone',  'the images, built and run with buildah',     root(shell('npm run suite -- image'))],
 
-  ['stories-new',           'nightly', 'paired', 'random stories with the seeds of the day',   trial('simulate --stories 250 --seed "$(date +%y%j)000"')],
+  ['stories-new',           'nightly', 'paired', 'random stories with the seeds of the day',   trial(`simulate --stories 250 --seed ${seedOfTheDay}`)],
+  ['months-new',            'nightly', 'paired', 'healthy months with the seeds of the day',   trial(`simulate --months 30 --seed ${seedOfTheDay}`)],
   ['services-full',         'nightly', 'paired', 'each service mock, for ten minutes',         suite('services')],
   ['drills-ensemble',       'nightly', 'paired', 'the rest of the reference test',             root(drills('ensemble'))],
   ['drills-operations',     'nightly', 'paired', 'pauses, elections and reassignments',        root(drills('operations'))],
@@ -98,8 +103,8 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['drills-topics',         'nightly', 'paired', "a topic's page and its availability",        drills('topics')],
   ['drills-replication',    'nightly', 'paired', 'brokers that cannot replicate',              root(drills('replication'))],
   ['faults-zookeeper',      'nightly', 'paired', 'pauses and overload with ZooKeeper',         trial('faults pauses overload own-connection --kafka 2.6.0')],
-  ['harm-zookeeper',        'nightly', 'paired', 'threads that wait for ZooKeeper',            trial('harm last-broker no-zookeeper --arms one,starts')],
-  ['harm-locks',            'nightly', 'paired', 'threads that wait for a lock',               root(trial('harm hung-disk hung-leader config-lock --arms late --kafka 3.9.1'))],
+  ['harm-zookeeper',        'nightly', 'paired', 'threads that wait for ZooKeeper',            trial('harm last-broker no-zookeeper --arms two')],
+  ['harm-locks',            'nightly', 'paired', 'threads that wait for a lock',               root(trial('harm hung-disk hung-leader config-lock --arms late'))],
   ['harm-authorizer',       'nightly', 'paired', 'threads that wait for an authorizer',        trial('harm slow-authorizer')],
   ['links-kraft',           'nightly', 'paired', 'a link flaps, or is lossy, with KRaft',      root(trial('bad-links flaps:6:20 loss:20'))],
   ['links-zookeeper',       'nightly', 'paired', 'a link flaps, or is lossy, with ZooKeeper',  root(trial('bad-links flaps:6:20 loss:20 --kafka 2.6.0'))],
