@@ -28,6 +28,9 @@ import { isAnyWaitOver } from './subjects/brokers/undecided.ts'
 import { repeatsTopology } from './subjects/partitions/topology.ts'
 import { nextPodRestarts } from './tracking/pod-restarts.ts'
 import { steadyUntil } from './steady.ts'
+import { withCosts } from './tracking/failovers/costs.ts'
+import { nextDowntime, noDowntime, shiftDowntime } from './tracking/downtime/downtime.ts'
+import type { Downtime, DowntimeRecord } from './records/downtime.ts'
 import { maxJudgementGapMs, nextLedger, emptyLedger, type Ledger } from './tracking/ledger/ledger.ts'
 import { isSameCondition, nextConditions } from './tracking/faults/conditions.ts'
 import { decidesFailover } from './subjects/quorum/metadata-mode.ts'
@@ -39,7 +42,7 @@ import {
   type FailoverHistory,
 } from './tracking/failovers/failovers.ts'
 import { sourceOfKind } from './tracking/failovers/server-loss.ts'
-import { shiftLedger, shiftSituation } from './time-shift.ts'
+import { shiftSituation } from './time-shift.ts'
 import { ClockSteps } from './clock-steps.ts'
 import { withFailures } from './tracking/episodes/failures.ts'
 import { nextInterruptions } from './tracking/episodes/interruptions.ts'
@@ -73,6 +76,7 @@ export interface State extends WithClockSteps {
   readonly podRestarts?: readonly PodRestart[] | undefined
   readonly failovers: FailoverHistory
   readonly ledger: Ledger
+  readonly downtime: Downtime
   /** The configured bootstrap servers, as `host:port`. */
   readonly bootstrapServers: readonly string[]
   readonly clientFiles?: ClientFiles | undefined
@@ -212,6 +216,7 @@ export class Store {
       turns: [],
       failovers: noFailovers,
       ledger: emptyLedger,
+      downtime: noDowntime,
       bootstrapServers,
       clientFiles,
       sources: new Map(),
@@ -250,8 +255,11 @@ export class Store {
     }))
   }
 
-  /** Restores the failovers of an earlier process. Their counters start at zero in each process. */
-  restoreFailovers({ records, seen }: Pick<FailoverHistory, 'records' | 'seen'>): void {
+  /** Restores the failovers and the downtime of an earlier process. The counters start at zero in each process. */
+  restoreFailovers(
+    { records, seen }: Pick<FailoverHistory, 'records' | 'seen'>,
+    downtime: DowntimeRecord = noDowntime,
+  ): void {
     this.#now()
     // Remove a server from an ongoing failover if its source is now disabled, because its return would never be
     // reported.
@@ -260,7 +268,7 @@ export class Store {
       return record.until === undefined ? { ...record, members: watched } : record
     })
     const failovers = { ...noFailovers, records: known.filter(({ members }) => members.length > 0), seen }
-    this.#restore({ failovers })
+    this.#restore({ failovers, downtime: { ...noDowntime, ...downtime } })
   }
 
   /** Replaces one list in all records of episodes by that of an earlier process. `restored` is by `lifecycleKey`. */
@@ -295,16 +303,17 @@ export class Store {
     const step = this.#clockSteps.between(this.#state.at, now)
     if (step === undefined) return now
     this.catchUp()
-    const { failovers, ledger } = this.#state
-    this.#restore({ ...shiftSituation(this.#state, step), failovers, ledger: shiftLedger(ledger, step) })
+    const { failovers } = this.#state
+    this.#restore({ ...shiftSituation(this.#state, step), failovers })
     this.#publish(step)
     return now
   }
 
   #publish(step: ClockStep): void {
-    const { failovers, clockSteps = [] } = this.#state
+    const { failovers, downtime, clockSteps = [] } = this.#state
     this.#restore({
       failovers: shiftFailovers(failovers, step),
+      downtime: shiftDowntime(downtime, step),
       clockSteps: [...clockSteps, step].slice(-maxClockSteps),
     })
   }
@@ -536,12 +545,16 @@ export class Store {
     const observed = { ...facts, conditions, turns, podRestarts }
     const situation = withEpisodes(observed, nextEpisodeRecords(observed, before.at.mono))
     const ledger = nextLedger(before.ledger, before, situation)
-    const failovers = nextFailovers(before.failovers, before, { ...situation, ledger })
+    const followed = nextFailovers(before.failovers, before, { ...situation, ledger })
+    const downtime = nextDowntime(before.downtime, before, { ...situation, ledger, failovers: followed, sources })
+    const records = withCosts(followed.records, before.downtime, downtime)
+    const failovers = records === followed.records ? followed : { ...followed, records }
     const tracked = {
       ...before,
       ...withEpisodes(situation, withFailures(situation, failovers.records)),
       failovers,
       ledger,
+      downtime,
       interruptions: nextInterruptions(before, { ...situation, ledger }),
       sources,
     }

@@ -8,8 +8,6 @@ import { eachOf, someFieldsOf, time, times, valuesOf, type Shift } from '../mode
 import type { View } from '../model/view.ts'
 import type { History } from './history.ts'
 import { judge } from './judgement.ts'
-import type { Account } from './tracking/ledger/account.ts'
-import type { Ledger } from './tracking/ledger/ledger.ts'
 import type { PartitionHealth } from './subjects/partitions/health.ts'
 import type { Situation } from './situation.ts'
 import { shiftMemories } from './memories.ts'
@@ -52,14 +50,6 @@ const history = someFieldsOf<History>({
 const view = someFieldsOf<View>({
   coordinators: someFieldsOf({ value: someFieldsOf({ loads: eachOf(someFieldsOf({ since: time })) }) }),
   groups: someFieldsOf({ value: groups }),
-})
-
-const account = someFieldsOf<Account>({ open: valuesOf(someFieldsOf({ since: time })), closed: valuesOf(time) })
-
-export const shiftLedger = someFieldsOf<Ledger>({
-  unwritable: account,
-  unavailable: account,
-  groups: someFieldsOf({ open: valuesOf(someFieldsOf({ since: time })), closed: valuesOf(time) }),
 })
 
 const facts = someFieldsOf<Situation>({ at: instant, view, history, turns: eachOf(someFieldsOf({ until: instant })) })

@@ -18,7 +18,7 @@ function durationsOf({ incidents, store: { state } }: WatchedCluster) {
     failovers: state.failovers.records.map(({ from, until = now, cost }) => ({ ms: until - from, cost })),
     tallies: state.failovers.tallies,
     counters: state.ledger.partitionSeconds,
-    periods: [...state.ledger.unwritable.open.values()].map(({ since }) => now - since),
+    periods: state.downtime.open.map(({ from }) => now - from),
     partitions: state.judgement.health?.unwritableSince.map((since) => now - since),
   }
 }

@@ -1,9 +1,12 @@
-/** Feeds the recorder of availability a ledger directly, so that months can pass in a few steps. */
+/** Feeds the recorder of availability a record of downtime directly, so that months can pass in a few steps. */
 import { AvailabilityRecorder } from '../../src/answers/incidents/availability.ts'
 import { availabilityRequestOf } from '../../src/model/records/availability-query.ts'
-import type { ObservedSituation } from '../../src/answers/incidents/sample.ts'
 import type { Confirmation } from '../../src/engine/records/failovers.ts'
 import { writeStates, type PartitionHealth } from '../../src/engine/subjects/partitions/health.ts'
+import type { Judgement } from '../../src/engine/judgement.ts'
+import { keysPerSubject, type DowntimePeriod } from '../../src/engine/records/downtime.ts'
+import { noDowntime, shiftDowntime } from '../../src/engine/tracking/downtime/downtime.ts'
+import { indexesOf } from '../../src/engine/tracking/downtime/queries.ts'
 import { emptyLedger } from '../../src/engine/tracking/ledger/ledger.ts'
 import type { Availability } from '../../src/model/records/availability.ts'
 import { availabilitySection } from '../../src/outputs/state-file/availability-section.ts'
@@ -16,10 +19,12 @@ export class AvailabilityWatch {
   /** Whether the current incident is maintenance so far. */
   isMaintenance = false
   hidesTopics = false
+  /** If set, the downtime rests on the failure of a broker with this confirmation. */
   confirmation: Confirmation | undefined
   recorder = new AvailabilityRecorder(() => this.isMaintenance)
   #wall: number
   #ledger = emptyLedger
+  #downtime = noDowntime
 
   constructor(start = '2026-01-01T12:00Z') {
     this.#wall = Date.parse(start)
@@ -45,7 +50,7 @@ export class AvailabilityWatch {
     return this.pass(0)
   }
 
-  /** Time passes, in which the `unwritable` topics take no writes. It is filed under the date of its end. */
+  /** Time passes, in which the `unwritable` topics take no writes. */
   pass(ms: number, unwritable: readonly string[] = []): this {
     return this.#pass(ms, new Map(unwritable.map((name) => [name, ms])))
   }
@@ -54,7 +59,7 @@ export class AvailabilityWatch {
   incident(msOfTopics: ReadonlyMap<string, number>, isMaintenance = false): this {
     this.isMaintenance = isMaintenance
     const longestMs = [...msOfTopics.values()].reduce((a, b) => Math.max(a, b), 0)
-    this.#pass(longestMs, msOfTopics).recorder.endIncident()
+    this.#pass(longestMs, msOfTopics).recorder.endIncident(this.#wall)
     this.isMaintenance = false
     return this
   }
@@ -72,14 +77,19 @@ export class AvailabilityWatch {
 
   setClock(byMs: number): this {
     this.#wall += byMs
+    this.#downtime = shiftDowntime(this.#downtime, { byMs })
+    this.recorder.shift({ byMs })
     return this
   }
 
   restart(awayMs: number, saved = this.saved): this {
     this.recorder = new AvailabilityRecorder(() => this.isMaintenance)
     availabilitySection(this.recorder).read({ availability: JSON.parse(saved) as unknown }, 0)
-    this.#ledger = { ...emptyLedger, recorded: this.#ledger.recorded }
-    return this.setClock(awayMs).pass(0)
+    this.#downtime = { ...this.#downtime, observedMs: 0 }
+    this.recorder.read(this.#downtime)
+    if (awayMs < 0) this.setClock(awayMs)
+    else this.#wall += awayMs
+    return this.pass(0)
   }
 
   /** The report for a query string of the API. */
@@ -94,20 +104,34 @@ export class AvailabilityWatch {
   }
 
   #pass(ms: number, msOfTopics: ReadonlyMap<string, number>): this {
-    const { now, unwritable } = this.#ledger
-    const closedMs = msOfTopics.size === 0 ? undefined : new Map(this.#ledger.closedMs)
-    for (const [name, own] of msOfTopics) closedMs?.set(name, (closedMs.get(name) ?? 0) + own)
-    const cluster = { ...unwritable.cluster, closedMs: unwritable.cluster.closedMs + (closedMs ? ms : 0) }
+    const { subjects: known, closed, observedMs } = this.#downtime
+    const [from, { confirmation }] = [this.#wall, this]
+    const added = [...msOfTopics.keys()].filter((name) => !indexesOf(known).has(name))
+    const subjects = added.length === 0 ? known : [...known, ...added.map((name) => ({ name, isInternal: false }))]
+    const periods = [...Map.groupBy(msOfTopics, ([, own]) => own)].map(([own, topics]): DowntimePeriod => {
+      const keys = Float64Array.from(topics, ([name]) => (indexesOf(subjects).get(name) ?? 0) * keysPerSubject).sort()
+      const restsOn = confirmation === undefined ? [] : [1]
+      return { kind: 'unwritable', from, until: from + own, keys, brokers: [1], restsOn, ofUsers: 0, allOfUsers: 0 }
+    })
+    const [failure = { id: 1, broker: 1, from, lostAt: from }] = this.#downtime.failures
     this.#wall += ms
-    this.#ledger = {
-      ...this.#ledger,
-      now: now + ms,
-      closedMs: closedMs ?? this.#ledger.closedMs,
-      unwritable: { ...unwritable, cluster },
-    }
-    const judgement = { hidesTopics: this.hidesTopics, access: {} }
-    const situation = { at: { wall: this.#wall }, ledger: this.#ledger, judgement } as ObservedSituation
-    this.recorder.observe(situation, this.confirmation)
+    const downtime = (this.#downtime = {
+      ...this.#downtime,
+      knownAt: this.#wall,
+      settledAt: this.#wall,
+      observedMs: observedMs + ms,
+      subjects,
+      closed: [...closed, ...periods],
+      failures: confirmation === undefined ? [] : [{ ...failure, confirmation }],
+    })
+    const judgement = { hidesTopics: this.hidesTopics, access: {} } as Judgement
+    this.recorder.read(downtime)
+    this.recorder.observe({
+      at: { wall: this.#wall, mono: 0 },
+      ledger: this.#ledger,
+      downtime,
+      judgement,
+    })
     return this
   }
 }

@@ -136,6 +136,10 @@ export class Exporter {
     return this.#view.incidents()
   }
 
+  availability(): ReturnType<View['availability']> {
+    return this.#view.availability()
+  }
+
   failovers(): ReturnType<View['failovers']> {
     return this.#view.failovers()
   }

@@ -9,13 +9,13 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import { isPartOfBroker, isSameServer, type ServerName, type TurnServer } from '../../model/records/turns.ts'
 import type { State } from '../../engine/store.ts'
 import { hasStopped } from '../../engine/tracking/turn-phases.ts'
-import { isOutageOutOfSight } from '../../engine/tracking/failovers/recovery-proofs.ts'
+import { isOutageOutOfSight, isRecovering } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { WriteMeter } from '../../engine/questions/canary/stalls.ts'
 import { health as states, type PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import { neededAfterFailover } from '../../engine/subjects/partitions/min-isr.ts'
 import { isCanary, type PartitionTable } from '../../engine/subjects/partitions/table.ts'
-import { ClientOutages } from './client-outages.ts'
+import { clientOutagesOf, type ClientOutages } from './client-outages.ts'
 
 /**
  * How long the cluster must stay healthy to count as recovered. A broker that returns after a network partition reports
@@ -48,6 +48,8 @@ interface Sighting {
   readonly isInSync: boolean
 }
 
+const outagesSince = memoize((now: State, start: State) => clientOutagesOf(start, now))
+
 export class Measurement {
   readonly servers: readonly TestedServer[]
   /** undefined: the canary is off. */
@@ -66,8 +68,7 @@ export class Measurement {
    */
   offlineMs = 0
   wasPaused = false
-  readonly #clients: ClientOutages
-  readonly #start: Situation
+  readonly #start: State
   #last: State
   #healthySince: number | undefined
 
@@ -81,12 +82,15 @@ export class Measurement {
     this.writes = WriteMeter.startAt(start, weak)
     this.isTimed =
       this.writes !== undefined && !(this.isCanaryWeak && weak.length === start.judgement.partitions?.canary.count)
-    this.#clients = new ClientOutages(start, start.judgement.canary?.topic)
+  }
+
+  get #clients(): ClientOutages {
+    return outagesSince(this.#last, this.#start)
   }
 
   /** The users' topics that take no writes now. */
   get unwritableTopics(): readonly string[] {
-    return [...this.#clients.open.keys()]
+    return this.#clients.open
   }
 
   /**
@@ -136,7 +140,7 @@ export class Measurement {
   get remainingDamage(): 'unknown' | 'partitions' | 'brokers' | 'quorum' | undefined {
     const { judgement } = this.#last
     if (judgement.replication === undefined || isOutageOutOfSight(this.#last)) return 'unknown'
-    if (this.#hasOfflinePartitions(this.#last) || this.#clients.open.size > 0) return 'partitions'
+    if (this.#hasOfflinePartitions(this.#last) || this.#clients.open.length > 0) return 'partitions'
     if ([...this.otherBrokers].some((id) => !isBrokerInSync(id, this.#last))) return 'brokers'
     for (const [kind, { failureMargin: before }] of this.#start.judgement.quorums) {
       const margin = judgement.quorums.get(kind)?.failureMargin
@@ -158,7 +162,6 @@ export class Measurement {
     const weakTopic = this.isCanaryWeak ? this.#start.judgement.canary?.topic : undefined
     this.truncations.push(...truncations.filter(({ topic }) => topic !== weakTopic))
     this.writes?.observe(now)
-    this.#clients.observe(now)
     for (const server of this.servers) follow(server, this.#sight(server, now), now.at.mono)
     for (const [id, { state }] of now.judgement.brokers) {
       const isTested = this.servers.some((server) => isSameServer(server, { kind: 'broker', id: String(id) }))
@@ -195,7 +198,7 @@ export class Measurement {
     return offlinePartitions(situation) > offlinePartitions(this.#start)
   }
 
-  #sight(server: TestedServer, now: Situation): Sighting {
+  #sight(server: TestedServer, now: State): Sighting {
     const inTurn = now.turns.flatMap(({ servers }) => servers).findLast((other) => isSameServer(other, server))
     return server.kind === 'broker' ? this.#sightBroker(Number(server.id), inTurn, now) : sightVoter(server, inTurn)
   }
@@ -204,7 +207,7 @@ export class Measurement {
    * What this snapshot shows about a broker. A broker can leave the cluster while it still responds to the exporter, as
    * in a network partition between the brokers.
    */
-  #sightBroker(id: number, inTurn: TurnServer | undefined, now: Situation): Sighting {
+  #sightBroker(id: number, inTurn: TurnServer | undefined, now: State): Sighting {
     const inSync = (situation: Situation) => situation.judgement.replication?.perBroker.get(id)?.inSync
     const hasLeftEveryIsr = inSync(now) === 0 && (inSync(this.#start) ?? 0) > 0
     const isUnlisted = now.judgement.hasMetadata && !isListed(id, now)
@@ -264,8 +267,12 @@ function isListed(id: number, { judgement }: Situation): boolean {
   return judgement.brokers.get(id)?.isListed === true
 }
 
-/** Whether current facts show that the broker responds, is registered, and is in the ISR of all its partitions. */
-export function isBrokerInSync(id: number, situation: Situation): boolean {
+/**
+ * Whether current facts show that the broker responds, is registered, and is in the ISR of all its partitions. After a
+ * failure its failover record must show the recovery too, so that a test never ends before its failover.
+ */
+export function isBrokerInSync(id: number, situation: State): boolean {
+  if (isRecovering(id, situation.failovers)) return false
   const { brokers, replication } = situation.judgement
   if (brokers.get(id)?.state !== 'up' || replication === undefined || !isListed(id, situation)) return false
   const share = replication.perBroker.get(id)

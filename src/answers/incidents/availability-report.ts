@@ -10,7 +10,7 @@ import type { UnprovenTopics } from '../../engine/subjects/partitions/unproven-t
 import { notKeptMsIn, observedMsIn, type Calendar } from './calendar.ts'
 import { dayMs, dayOf } from '../../model/time/days.ts'
 import { maxListedTopics, recentDays } from '../../model/records/availability-query.ts'
-import { shared, withoutUnconfirmed, type TopicDays } from './topic-days.ts'
+import { shared, type TopicDays } from './topic-days.ts'
 
 export interface SavedAvailability {
   readonly calendar: Calendar
@@ -38,7 +38,7 @@ export function availabilityOf(saved: SavedAvailability, query: AvailabilityQuer
   const until = Math.max(from, Math.min(present.now, (days.lastDay + 1) * dayMs))
   const observedAfter = shared((appearedAt: number) => observedMsIn(calendar, days, appearedAt))
   const figuresOf = (topic: TopicDays): AvailabilityFigures => {
-    const sums = sumsOf(topic, days, calendar.doubt === 'probable', present.isMaintenance)
+    const sums = sumsOf(topic, days, present.isMaintenance)
     // The observed time is at least the downtime, because downtime can be backdated into a time in which the topic's
     // state was not known.
     const watchedMs = Math.max(sums.unwritableMs, observedAfter(topic.appearedAt) - sums.unobservedMs)
@@ -95,15 +95,14 @@ export function availabilityOf(saved: SavedAvailability, query: AvailabilityQuer
   }
 }
 
-/** Counts what is still undecided as it stands: unconfirmed downtime, and the kind of the current incident. */
-function sumsOf({ days }: TopicDays, { firstDay, lastDay }: DayRange, isOutage: boolean, isMaintenance: boolean) {
+/** Counts the current incident as the kind that it has so far. */
+function sumsOf({ days }: TopicDays, { firstDay, lastDay }: DayRange, isMaintenance: boolean) {
   let [unwritableMs, unobservedMs, maintenanceMs] = [0, 0, 0]
-  for (const entry of days) {
-    if (entry[0] < firstDay || entry[0] > lastDay) continue
-    const day = withoutUnconfirmed(entry, isOutage)
+  for (const day of days) {
+    if (day[0] < firstDay || day[0] > lastDay) continue
     unwritableMs += day[1]
     unobservedMs += day[2]
-    maintenanceMs += day[4] + (isMaintenance ? day[5] : 0)
+    maintenanceMs += day[3] + (isMaintenance ? day[4] : 0)
   }
   return { unwritableMs, unobservedMs, maintenanceMs }
 }

@@ -1,34 +1,37 @@
 /**
- * Records the availability for writes of each topic and of the cluster. The ledger (the engine's record of downtime)
- * measures the time without writes and the time observed. This file spreads both over days (calendar.ts), and carries
- * them across restarts. While the cluster is healthy, a judgement (an evaluation of the cluster) causes no work for each
- * topic.
+ * Keeps the availability for writes of each topic and of the cluster, day by day (calendar.ts). The time without writes
+ * is a query on the record of downtime. Its result is posted to the days once it cannot change, because they are kept for
+ * longer than the record. While the cluster is healthy, a judgement causes no work for each topic.
  */
 import type { Availability, AvailabilityQuery } from '../../model/records/availability.ts'
-import { topicsByName } from '../../model/facts/topology.ts'
-import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
+import { topicsByName, type Layout } from '../../model/facts/topology.ts'
+import { time, type ClockStep } from '../../model/time/time-shift.ts'
+import type { Downtime } from '../../engine/records/downtime.ts'
+import { noDowntime, shiftDowntime } from '../../engine/tracking/downtime/downtime.ts'
 import {
-  clusterUnwritableSecondsOf,
-  emptyLedger,
-  maxJudgementGapMs,
-  unwritableSecondsOf,
-  type Ledger,
-} from '../../engine/tracking/ledger/ledger.ts'
+  coveredMs,
+  disbelievedFailures,
+  indexesOf,
+  periodsIn,
+  totalsOf,
+  type Interval,
+  type Selection,
+} from '../../engine/tracking/downtime/queries.ts'
+import { maxBackdatingMs, maxJudgementGapMs } from '../../engine/tracking/ledger/ledger.ts'
 import { noUnprovenTopics, unprovenTopics } from '../../engine/subjects/partitions/unproven-topics.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
-import type { Confirmation } from '../../engine/records/failovers.ts'
-import { isFinal, isPresumedReal } from '../../engine/tracking/failovers/confirmation.ts'
+import { isFinal } from '../../engine/tracking/failovers/confirmation.ts'
 import { availabilityOf, type SavedAvailability } from './availability-report.ts'
 import { datesIn, daysAt, newCalendar, type Calendar } from './calendar.ts'
-import { dayOf } from '../../model/time/days.ts'
+import { dayMs, dayOf } from '../../model/time/days.ts'
 import type { ObservedSituation } from './sample.ts'
 import {
   adding,
   countersOf,
+  counting,
   hasLostWrites,
   shared,
   withoutCurrent,
-  withVerdict,
   type AvailabilityCounters,
   type ObservedSoFar,
   type TopicDay,
@@ -43,22 +46,32 @@ export const maxTopics = 100_000
 
 const newCluster: TopicDays = { appearedAt: 0, isInternal: false, days: [] }
 
-const hasSameNames = (a: AffectedByName, b: AffectedByName): boolean =>
-  a === b || (a.size === b.size && [...a.keys()].every((name) => b.has(name)))
+/** A figure of a topic, or of the cluster if there is no name. */
+type ByName<Value> = (name?: string) => Value
+type Change = (topic: TopicDays) => TopicDays
+
+/** The time without writes in an interval. */
+function unwritableMsIn(downtime: Downtime, interval: Interval, selection: Selection): ByName<number> {
+  const periods = periodsIn(downtime, 'unwritable', interval, selection)
+  if (periods.length === 0) return () => 0
+  const [{ ms }, ofCluster] = [totalsOf(downtime, periods), coveredMs(periods)]
+  return (name) => Math.round(name === undefined ? ofCluster : (ms[indexesOf(downtime.subjects).get(name) ?? -1] ?? 0))
+}
 
 export class AvailabilityRecorder {
   readonly #isMaintenance: () => boolean
   #calendar: Calendar | undefined
   #cluster = newCluster
   #topics = new Map<string, TopicDays>()
-  #hasJudged = false
-  #ledger = emptyLedger
-  /** The ledger as it was when its totals were last added to `#topics`, and the observed time at that moment. */
-  #posted = emptyLedger
+  #downtime = noDowntime
+  #layout: Layout | undefined
+  /** The record's `observedMs` at the last judgement. undefined before this process's first. */
+  #observedMs: number | undefined
+  /** The counters leave out the downtime before this time, which belongs to an earlier process. */
+  #countsFrom = 0
+  /** `now` is the observed time up to which the unproven topics have been posted. */
   #soFar: ObservedSoFar = { atStart: 0, now: 0 }
   #unproven = noUnprovenTopics
-  /** The topics whose downtime counts whether or not the current unconfirmed failure proves real. */
-  #confirmed = nothingAffected
   #deleted: ReadonlySet<string> = new Set()
 
   /** `isMaintenance`: whether the current incident is maintenance so far. */
@@ -66,38 +79,39 @@ export class AvailabilityRecorder {
     this.#isMaintenance = isMaintenance
   }
 
-  /** `confirmation`: whether the brokers that the current incident could not reach had really failed. */
-  observe(
-    { at, ledger, judgement }: ObservedSituation,
-    confirmation: Confirmation | undefined,
-    confirmed = nothingAffected,
-  ): void {
-    if (!this.#hasJudged) this.#ledger = this.#posted = { ...ledger, recorded: undefined }
-    this.#hasJudged = true
-    const isPending = confirmation !== undefined && !isFinal({ confirmation })
-    const presumption = isPresumedReal({ confirmation }) ? 'probable' : 'improbable'
-    const unconfirmed = isPending ? presumption : undefined
-    const unconfirmedBefore = this.#calendar?.doubt
-    // Downtime is counted as unconfirmed while a broker's failure is unconfirmed. When such a failure begins, or the
-    // confirmed topics change, first add the elapsed time to the daily totals, so that it keeps the certainty that it
-    // had.
-    if (unconfirmed !== undefined && (unconfirmedBefore === undefined || !hasSameNames(confirmed, this.#confirmed)))
-      this.#post()
-    if (unconfirmed !== undefined) this.#confirmed = confirmed
+  /** Takes the newest record of downtime, after posting what that has dropped. */
+  read(downtime: Downtime): void {
+    if (downtime.keptFrom > this.#downtime.keptFrom) this.#post(downtime.keptFrom)
+    this.#downtime = downtime
+  }
+
+  /** Follows a step of the system clock. What is over keeps its date. */
+  shift(step: ClockStep): void {
+    this.#post(this.#finalUntil)
+    this.#downtime = shiftDowntime(this.#downtime, step)
+    this.#countsFrom = time(this.#countsFrom, step)
+    this.#calendar &&= { ...this.#calendar, postedUntil: time(this.#calendar.postedUntil, step) }
+  }
+
+  observe({
+    at,
+    ledger,
+    judgement,
+    downtime,
+  }: Pick<ObservedSituation, 'at' | 'ledger' | 'judgement' | 'downtime'>): void {
+    if (this.#observedMs === undefined) this.#countsFrom = downtime.lastGap?.from ?? downtime.knownAt
     const calendar = this.#advance(at.wall)
-    const before = this.#ledger
-    const observedMs = calendar.observedMs + Math.round(ledger.now) - Math.round(before.now)
+    const observedMs = calendar.observedMs + Math.round(downtime.observedMs) - (this.#observedMs ?? 0)
+    this.#observedMs = Math.round(downtime.observedMs)
     const hidesTopics = judgement.hidesTopics || (judgement.access.hiddenTopics ?? 0) > 0
-    const hidTopicsAt = hidesTopics ? at.wall : calendar.hidTopicsAt
-    this.#calendar = { ...calendar, observedMs, hidTopicsAt, doubt: unconfirmed ?? unconfirmedBefore }
-    this.#ledger = ledger
-    if (unconfirmed === undefined) this.#resolveUnconfirmed(confirmation)
+    this.#calendar = { ...calendar, observedMs, hidTopicsAt: hidesTopics ? at.wall : calendar.hidTopicsAt }
     const health = ledger.recorded?.health
     if (health === undefined) return
     const unproven = unprovenTopics(health, judgement.underReplicated === 0 ? undefined : judgement.partitions)
-    const hasOtherTopics = health.layout !== before.recorded?.health.layout
-    if (hasOtherTopics || unproven !== this.#unproven) this.#post()
+    const hasOtherTopics = health.layout !== this.#layout
+    if (hasOtherTopics || unproven !== this.#unproven) this.#postUnproven()
     this.#unproven = unproven
+    this.#layout = health.layout
     if (!hasOtherTopics) return
     const appeared = shared((isInternal: boolean): TopicDays => ({ appearedAt: observedMs, isInternal, days: [] }))
     for (const { name, internal } of health.layout.topics) {
@@ -110,14 +124,15 @@ export class AvailabilityRecorder {
     this.#keepDeleted([...this.#topics.keys()].filter((name) => !listed.has(name)))
   }
 
-  /** Decides for good whether the downtime of the current incident was maintenance. */
-  endIncident(): void {
-    this.#resolveUnconfirmed(undefined)
+  /** Posts the downtime of the incident that ended at `until`, and decides for good whether it was maintenance. */
+  endIncident(until: number): void {
+    this.#post(until)
     const isMaintenance = this.#isMaintenance()
     const resolved = shared((entry: TopicDay) => withoutCurrent(entry, isMaintenance))
-    this.#rewrite((topic) =>
-      topic.days.some((entry) => entry[5] > 0) ? { ...topic, days: topic.days.map(resolved) } : topic,
+    const change = shared((topic: TopicDays) =>
+      topic.days.some((entry) => entry[4] > 0) ? { ...topic, days: topic.days.map(resolved) } : topic,
     )
+    this.#rewrite(() => change)
   }
 
   /**
@@ -125,7 +140,7 @@ export class AvailabilityRecorder {
    * undefined if nothing has been recorded.
    */
   report(only?: string, query: AvailabilityQuery = {}, now?: number): Availability | undefined {
-    const saved = this.save(only)
+    const saved = this.#grouped(only, this.#unposted(Infinity, adding))
     if (saved === undefined) return undefined
     const { wall } = saved.calendar
     return availabilityOf(saved, query, {
@@ -140,26 +155,47 @@ export class AvailabilityRecorder {
 
   /** The totals since this process started. */
   counters(): { readonly cluster: AvailabilityCounters; of(topic: string): AvailabilityCounters | undefined } {
-    this.#post()
+    this.#postUnproven()
+    // Post refuted time early, so that the counter of observed time makes up for it soon.
+    const [postedUntil, finalUntil] = [this.#calendar?.postedUntil ?? 0, this.#finalUntil]
+    if (
+      disbelievedFailures(this.#downtime).some(
+        ({ decidedAt = 0 }) => postedUntil < decidedAt && decidedAt <= finalUntil,
+      )
+    )
+      this.#post(finalUntil)
+    const from = Math.max(this.#calendar?.postedUntil ?? 0, this.#countsFrom)
+    const unpostedMs = unwritableMsIn(this.#downtime, { from, until: this.#downtime.settledAt }, 'confirmed')
+    const withUnposted = (topic: TopicDays, name?: string): AvailabilityCounters => {
+      const { downtimeMs, observedMs } = countersOf(topic, this.#soFar)
+      return { downtimeMs: downtimeMs + unpostedMs(name), observedMs }
+    }
     return {
-      cluster: countersOf(this.#cluster, this.#soFar),
+      cluster: withUnposted(this.#cluster),
       of: (name) => {
         const topic = this.#topics.get(name)
-        return topic && countersOf(topic, this.#soFar)
+        return topic && withUnposted(topic, name)
       },
     }
   }
 
-  /** All that is recorded, with all topics or only the one named `only`. */
-  save(only?: string): SavedAvailability | undefined {
-    this.#post()
+  /** All that is posted. */
+  save(): SavedAvailability | undefined {
+    return this.#grouped(undefined, () => (topic) => topic)
+  }
+
+  #grouped(only: string | undefined, changeOf: ByName<Change>): SavedAvailability | undefined {
+    this.#postUnproven()
     const groups = new Map<TopicDays, TopicDays & { names: string[] }>()
-    for (const [name, topic] of only === undefined ? this.#topics : [[only, this.#topics.get(only)] as const]) {
-      if (topic === undefined) continue
+    for (const [name, posted] of only === undefined ? this.#topics : [[only, this.#topics.get(only)] as const]) {
+      if (posted === undefined) continue
+      const topic = changeOf(name)(posted)
       const { appearedAt, isInternal, days } = topic
       groups.getOrInsert(topic, { appearedAt, isInternal, days, names: [] }).names.push(name)
     }
-    return this.#calendar && { calendar: this.#calendar, cluster: this.#cluster, topics: [...groups.values()] }
+    return (
+      this.#calendar && { calendar: this.#calendar, cluster: changeOf()(this.#cluster), topics: [...groups.values()] }
+    )
   }
 
   restore(saved: SavedAvailability | undefined): void {
@@ -167,8 +203,8 @@ export class AvailabilityRecorder {
     this.#cluster = saved?.cluster ?? newCluster
     this.#topics = new Map()
     for (const { names, ...topic } of saved?.topics ?? []) for (const name of names) this.#topics.set(name, topic)
-    this.#hasJudged = false
-    this.#posted = this.#ledger
+    this.#layout = undefined
+    this.#observedMs = undefined
     const observedMs = saved?.calendar.observedMs ?? 0
     this.#soFar = { atStart: observedMs, now: observedMs }
     this.#deleted = new Set()
@@ -178,60 +214,80 @@ export class AvailabilityRecorder {
     const before = this.#calendar ?? newCalendar(wall)
     const days = daysAt(before, wall)
     if (days !== before.days) {
+      this.#postUnproven()
+      this.#post(this.#finalUntil)
       const kept = datesIn(days)
-      this.#rewrite((topic) => ({ ...topic, days: topic.days.filter(([day]) => kept.has(day)) }))
+      const change = shared((topic: TopicDays) => ({ ...topic, days: topic.days.filter(([day]) => kept.has(day)) }))
+      this.#rewrite(() => change)
       this.#keepDeleted([...this.#deleted], 0)
     }
-    return { ...before, wall, days }
+    return { ...(this.#calendar ?? before), wall, days }
   }
 
-  /** Ends the unconfirmed failure, if there is one. Without a `confirmation`, the last presumption stands. */
-  #resolveUnconfirmed(confirmation: Confirmation | undefined): void {
-    const calendar = this.#calendar
-    if (calendar?.doubt === undefined) return
-    const isOutage = confirmation === undefined ? calendar.doubt === 'probable' : confirmation === 'confirmed'
-    this.#rewrite((topic) => withVerdict(topic, isOutage, this.#soFar))
-    this.#calendar = { ...calendar, doubt: undefined }
+  /** The record will not change before this time. */
+  get #finalUntil(): number {
+    const { knownAt, failures } = this.#downtime
+    return Math.min(knownAt - maxBackdatingMs, ...failures.flatMap((failure) => (isFinal(failure) ? [] : failure.from)))
   }
 
-  /** Adds to today what the ledger has counted since the last call. */
-  #post(): void {
-    const [before, ledger, calendar] = [this.#posted, this.#ledger, this.#calendar]
-    if (calendar === undefined || before === ledger) return
-    this.#posted = ledger
-    this.#soFar = { ...this.#soFar, now: calendar.observedMs }
-    const passedMs = Math.round(ledger.now) - Math.round(before.now)
-    const addedMs = (secondsOf: (of: Ledger) => number): number =>
-      Math.max(0, Math.round(secondsOf(ledger) * 1_000) - Math.round(secondsOf(before) * 1_000))
-    const today = dayOf(calendar.wall)
-    const adder = (isProven: boolean, isCertain = calendar.doubt === undefined) =>
-      shared((ms: number) => {
-        const missedMs = isProven ? 0 : Math.max(0, passedMs - ms)
-        if (ms + missedMs === 0) return (topic: TopicDays) => topic
-        return adding(isCertain ? [today, ms, missedMs, 0, 0, ms] : [today, 0, missedMs, ms, 0, 0])
-      })
+  /**
+   * The change that `apply`s each day's unposted downtime, from `from` until `until`. Time that rests on a failure that
+   * is not believed is not observed.
+   */
+  #unposted(until: number, apply: (added: TopicDay) => Change, from = 0): ByName<Change> {
+    const start = Math.max(from, this.#calendar?.postedUntil ?? 0)
+    const seen = periodsIn(this.#downtime, 'unwritable', { from: start, until }, 'seen')
+    const daysOf = (period: Interval): readonly number[] =>
+      Array.from({ length: dayOf(period.until) - dayOf(period.from) + 1 }, (_, i) => dayOf(period.from) + i)
+    const ofDays = [...new Set(seen.flatMap(daysOf))].map((day): ByName<Change> => {
+      const interval = { from: Math.max(start, day * dayMs), until: Math.min(until, (day + 1) * dayMs) }
+      const [msOf, seenMsOf] = [
+        unwritableMsIn(this.#downtime, interval, 'counted'),
+        unwritableMsIn(this.#downtime, interval, 'seen'),
+      ]
+      const changeOf = shared((ms: number) =>
+        shared((seenMs: number): Change => (seenMs === 0 ? (topic) => topic : apply([day, ms, seenMs - ms, 0, ms]))),
+      )
+      return (name) => changeOf(msOf(name))(seenMsOf(name))
+    })
+    return (name) => (topic) => ofDays.reduce((sum, changeOf) => changeOf(name)(sum), topic)
+  }
 
+  /** Adds the downtime up to this time to the days and the counters. */
+  #post(until: number): void {
+    if (this.#calendar === undefined || until <= this.#calendar.postedUntil) return
+    this.#postUnproven()
+    if (periodsIn(this.#downtime, 'unwritable', { from: this.#calendar.postedUntil, until }, 'seen').length > 0) {
+      this.#rewrite(this.#unposted(until, (added) => counting(added, this.#soFar), this.#countsFrom))
+      this.#rewrite(this.#unposted(until, adding))
+    }
+    this.#calendar = { ...this.#calendar, postedUntil: until }
+  }
+
+  /** Adds the time since the last call to today as not observed, for each topic that is not known to take writes. */
+  #postUnproven(): void {
+    const [calendar, counted] = [this.#calendar, this.#soFar]
+    if (calendar === undefined || calendar.observedMs === counted.now) return
+    this.#soFar = { ...counted, now: calendar.observedMs }
+    if (this.#unproven.size + this.#deleted.size === 0) return
+    const [passedMs, until] = [calendar.observedMs - counted.now, this.#downtime.knownAt]
+    const seenMsOf = unwritableMsIn(this.#downtime, { from: until - passedMs, until }, 'seen')
+    const changeOf = shared((seenMs: number): Change => {
+      const added = [dayOf(calendar.wall), 0, passedMs - seenMs, 0, 0] as const
+      const [add, count] = [adding(added), counting(added, counted)]
+      return seenMs >= passedMs ? (topic) => topic : (topic) => count(add(topic))
+    })
     // The cluster is known to be up only while every topic is. A topic that can never take writes does not count.
-    const isProven = ![...this.#unproven.values()].includes('unknown')
-    const toCluster = adder(isProven, calendar.doubt === undefined || this.#confirmed.size > 0)
-    this.#cluster = toCluster(addedMs(clusterUnwritableSecondsOf))(this.#cluster)
-
-    const [toProven, toUnproven, toConfirmed] = [adder(true), adder(false), adder(true, true)]
-    // Unless a period without writes has ended, only these topics can have time to add.
-    const current = () => new Set([...ledger.unwritable.open.keys(), ...this.#unproven.keys(), ...this.#deleted])
-    for (const name of ledger.closedMs === before.closedMs ? current() : this.#topics.keys()) {
+    if ([...this.#unproven.values()].includes('unknown')) this.#cluster = changeOf(seenMsOf())(this.#cluster)
+    for (const name of new Set([...this.#unproven.keys(), ...this.#deleted])) {
       const topic = this.#topics.get(name)
-      const toKnown = this.#confirmed.has(name) ? toConfirmed : toProven
-      const add = this.#unproven.has(name) || this.#deleted.has(name) ? toUnproven : toKnown
-      if (topic !== undefined) this.#topics.set(name, add(addedMs((of) => unwritableSecondsOf(of, name)))(topic))
+      if (topic !== undefined) this.#topics.set(name, changeOf(seenMsOf(name))(topic))
     }
   }
 
-  #rewrite(change: (topic: TopicDays) => TopicDays): void {
-    this.#post()
-    this.#cluster = change(this.#cluster)
-    const changed = shared(change)
-    for (const [name, topic] of this.#topics) this.#topics.set(name, changed(topic))
+  #rewrite(changeOf: ByName<Change>): void {
+    this.#cluster = changeOf()(this.#cluster)
+    for (const [name, topic] of this.#topics) this.#topics.set(name, changeOf(name)(topic))
   }
 
   /**
@@ -239,9 +295,14 @@ export class AvailabilityRecorder {
    * the day, in case they are not really deleted: a starting broker can list too few topics.
    */
   #keepDeleted(names: readonly string[], maxUnaffected = maxTopics): void {
+    const unpostedMs = unwritableMsIn(
+      this.#downtime,
+      { from: this.#calendar?.postedUntil ?? 0, until: Infinity },
+      'seen',
+    )
     const byLostWrites = Map.groupBy(names, (name) => {
       const topic = this.#topics.get(name)
-      return topic !== undefined && hasLostWrites(topic)
+      return topic !== undefined && (hasLostWrites(topic) || unpostedMs(name) > 0)
     })
     const kept = [...(byLostWrites.get(true) ?? []), ...(byLostWrites.get(false) ?? []).slice(0, maxUnaffected)]
     this.#deleted = new Set(kept.slice(0, Math.max(0, maxTopics - (this.#topics.size - names.length))))

@@ -26,7 +26,8 @@ export interface Calendar {
   readonly days: readonly (readonly [day: number, observedMs: number])[]
   /** The last time at which ACLs hid topics from the exporter, or may have done so (Unix ms). */
   readonly hidTopicsAt?: number | undefined
-  readonly doubt?: 'probable' | 'improbable' | undefined
+  /** The days have the downtime up to this time (Unix ms). The rest is read from the record of downtime. */
+  readonly postedUntil: number
 }
 
 export const newCalendar = (wall: number): Calendar => ({
@@ -34,6 +35,7 @@ export const newCalendar = (wall: number): Calendar => ({
   detailedSince: wall,
   wall,
   observedMs: 0,
+  postedUntil: wall,
   days: [],
 })
 

@@ -5,9 +5,9 @@ import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { resolveAfterMs } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { causeKinds, isOfCertificate, type IncidentCause } from './cause-kinds.ts'
 import { causesOf, diagnose } from './causes.ts'
-import { maxBridgedGapMs } from './client-impact.ts'
+import { maxBridgedGapMs } from '../../engine/tracking/downtime/gaps.ts'
 import { consequencesOf, totalOutageOf } from './consequences.ts'
-import { hasImpact, isDataAtRisk } from './draft.ts'
+import { hasImpact, instabilityNote, isDataAtRisk } from './draft.ts'
 import { endingOf } from './ending.ts'
 import { isSucceededBy } from './episodes.ts'
 import {
@@ -385,6 +385,18 @@ function uncountedImpactOf(record: IncidentRecord): readonly string[] {
   return [...new Set(notes)]
 }
 
+/**
+ * Whether a note about an unstable server would put a second set of figures beside the report's own. Such a note counts
+ * only a few minutes, so it gives way to the server's listed failures, and to a later note.
+ */
+function isSuperseded(note: string, { notes, losses }: IncidentRecord): boolean {
+  const serverOf = (text: string): string | undefined => instabilityNote.exec(text)?.[1]
+  const server = serverOf(note)
+  if (server === undefined) return false
+  const isListed = losses.filter((failure) => serverName(failure) === server).length > 1
+  return isListed || notes.findLast((other) => serverOf(other) === server) !== note
+}
+
 function notesOf(record: IncidentRecord): readonly string[] {
   const { notes, gaps, unconfirmed, isStartSeen, losses, alerts } = record
   const totalText = (periods: readonly Period[]): string =>
@@ -432,7 +444,7 @@ function notesOf(record: IncidentRecord): readonly string[] {
     ],
   ]
   return [
-    ...notes.filter((note) => !testNote.test(note)),
+    ...notes.filter((note) => !testNote.test(note) && !isSuperseded(note, record)),
     ...candidates.flatMap(([applies, text]) => (applies ? [text] : [])),
   ]
 }

@@ -1,6 +1,6 @@
 /**
  * Follows the newest incident while it can still change. recorder.ts decides when an incident begins and ends, and this
- * file adds each sample to it.
+ * file adds each sample to it. The impact on clients is not added up here: it is read from the record of downtime.
  */
 import { urgentParts } from '../../engine/tracking/faults/conditions.ts'
 import type { Event } from '../../model/records/incident.ts'
@@ -9,18 +9,22 @@ import { isOwnHostAlone } from '../../engine/questions/servers/hosts.ts'
 import { endBeforeVerdictOf } from '../../engine/tracking/failovers/ended-hang.ts'
 import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-events.ts'
 import { dataLossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
-import { certainImpactOf } from './certain-impact.ts'
-import { ClientImpact, type ImpactTiming, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, type UnconfirmedFailure } from './confirmation.ts'
+import { offsetsTopic } from '../../model/facts/groups.ts'
+import { hasOneOffsetsReplica } from '../../engine/questions/groups/internal-topics.ts'
+import type { Downtime } from '../../engine/records/downtime.ts'
+import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
+import { disbelievedFailures } from '../../engine/tracking/downtime/queries.ts'
+import { clientRuns, impactOf, sumOfImpacts } from './client-impact.ts'
+import { nextStateRuns, realEvents, realRuns, type Doubted } from './server-states.ts'
+import { unionOf } from './story.ts'
 import { instabilityStart } from './repeats.ts'
-import type { Confirmation, Failover } from '../../engine/records/failovers.ts'
-import { isFinal, isPresumedReal, isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
+import type { Failover } from '../../engine/records/failovers.ts'
+import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { nextDegraded, nextFaults, nextServerFailures } from './episodes.ts'
-import { dataLossBetween, dataLossEvents } from './events.ts'
-import { fingerprintOf } from './fingerprint.ts'
-import { OverlappingUnconfirmedFailure } from './overlapping-unconfirmed-failure.ts'
+import { dataLossBetween, dataLossEvents, quorumEventText } from './events.ts'
 import {
   hasExplanation,
+  joinedRuns,
   keepEnds,
   lengthOf,
   maxItems,
@@ -29,6 +33,7 @@ import {
   ofClients,
   sumOfDataLoss,
   worseCheck,
+  type ImpactRecord,
   type IncidentRecord,
   type DataLossCheck,
   type Period,
@@ -59,8 +64,6 @@ export interface DraftFacts extends Omit<
    * name from the state files of earlier releases.
    */
   readonly crashLoopFrom?: number | undefined
-  /** The hash of leaders, ISRs and exits (fingerprint.ts) in the last sample that knew the partitions. */
-  readonly fingerprint?: number | undefined
   /**
    * Whether the draft appears in the list of incidents, which a blip does not. Once listed it stays, because a link to
    * its report may have been shared.
@@ -68,20 +71,24 @@ export interface DraftFacts extends Omit<
   readonly isListed: boolean
 }
 
-export interface SavedDraft {
-  readonly facts: DraftFacts
-  readonly impact: SavedImpact
-  readonly doubt?:
-    (UnconfirmedFailure & { readonly impactBefore: SavedImpact; readonly isProbable: boolean }) | undefined
+/** What the samples have shown, and the record of downtime does not hold. */
+export interface Observations {
+  /** The runs of the servers' states: see server-states.ts. */
+  readonly runs: readonly ImpactRun[]
+  readonly events: readonly Event[]
+  /** The quorums whose loss is among the events, and whose return is not. */
+  readonly lostQuorums: readonly QuorumKind[]
+  readonly areGroupsKnown?: boolean | undefined
+  /** Blocked groups may be missing, because the groups were unknown while `__consumer_offsets` took no writes. */
+  readonly mayHaveMissedGroups?: boolean | undefined
+  readonly lackedOffsetsReplica?: true | undefined
 }
 
-/**
- * A period whose impact was removed because the failure proved not to be real, and the runs of other faults that still
- * count in that period.
- */
-interface Refuted {
-  readonly period: Period
-  readonly remainingRuns: readonly ImpactRun[]
+export interface SavedDraft {
+  readonly facts: DraftFacts
+  readonly observed: Observations
+  /** The impact whose periods the record of downtime lacks: it has dropped them, or an earlier release saw them. */
+  readonly unrecorded?: { readonly until: number; readonly impact: ImpactRecord } | undefined
 }
 
 /**
@@ -91,6 +98,8 @@ interface Refuted {
 const minSymptomMs = 30_000
 
 const maxUnstableNotes = 5
+/** Matches the note about an unstable server, and captures the server's name. */
+export const instabilityNote = /^At the last count, (.+?) (?:has stopped|was) /
 
 const lateIsrNote =
   'Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate.'
@@ -130,61 +139,85 @@ function failsAtLeader({ conditions, judgement }: ObservedSituation): boolean {
 
 export class IncidentDraft {
   #facts: DraftFacts
-  #impact: ClientImpact
-  #unconfirmed: SavedDraft['doubt']
-  #overlap: OverlappingUnconfirmedFailure | undefined
-  #confirmation: Confirmation | undefined
+  #observed: Observations
+  #unrecorded: SavedDraft['unrecorded']
+  #downtime: Downtime
   #last: ImpactSample | undefined
-  #hasChangedSinceGap = false
+  #isAfterGap = false
 
-  constructor({ facts, impact, doubt }: Pick<SavedDraft, 'facts'> & Partial<SavedDraft>) {
+  constructor({ facts, observed, unrecorded }: SavedDraft, downtime: Downtime) {
     this.#facts = facts
-    this.#impact = new ClientImpact(impact)
-    this.#unconfirmed = doubt
+    this.#observed = observed
+    this.#unrecorded = unrecorded
+    this.#downtime = downtime
   }
 
-  static open(start: Pick<DraftFacts, 'id' | 'from' | 'isStartSeen' | 'gaps' | 'notes' | 'warnings'>): IncidentDraft {
+  static open(
+    start: Pick<DraftFacts, 'id' | 'from' | 'isStartSeen' | 'gaps' | 'notes' | 'warnings'>,
+    downtime: Downtime,
+  ): IncidentDraft {
     const lists = { losses: [], degraded: [], advice: [], alerts: [], unconfirmed: [] }
     const dataLoss = { ...noDataLossRecord, check: start.isStartSeen ? 'passed' : 'start_not_seen' } as const
     const flags = { wasOverdue: false, isListed: false }
-    return new IncidentDraft({
-      facts: { ...start, ...lists, ...flags, dataLoss, lossCheck: 'pending', changedAt: start.from },
-    })
+    const facts = { ...start, ...lists, ...flags, dataLoss, lossCheck: 'pending', changedAt: start.from } as const
+    return new IncidentDraft({ facts, observed: { runs: [], events: [], lostQuorums: [] } }, downtime)
   }
 
   get facts(): DraftFacts {
     return this.#facts
   }
 
-  /** The start of the current unconfirmed failure, if that failure is probably not real. */
-  get unconfirmedSince(): number | undefined {
-    return this.#unconfirmed?.isProbable === false ? this.#unconfirmed.from : undefined
+  /** The part of the incident for which the record of downtime is read. */
+  get interval(): Period {
+    const { from, until = Infinity } = this.#facts
+    return { from: Math.max(from, this.#unrecorded?.until ?? from), until }
   }
 
-  /** Whether the newest failure of brokers is real. undefined if there was none. */
-  get confirmation(): Confirmation | undefined {
-    if (this.#unconfirmed === undefined) return this.#confirmation
-    return this.#unconfirmed.isProbable ? 'probable' : 'improbable'
+  /** The periods in which the exporter could not reach brokers, and nothing has confirmed that they had failed. */
+  get unconfirmed(): readonly Period[] {
+    const { from, until = Infinity, unconfirmed } = this.#facts
+    const periods = disbelievedFailures(this.#downtime).map((failure) => ({
+      from: Math.max(failure.from, from),
+      until: Math.min(failure.decidedAt ?? this.#downtime.judgedAt, until),
+    }))
+    return keepEnds(unionOf([...unconfirmed, ...periods.filter((period) => lengthOf(period) > 0)]), maxItems.gaps)
   }
 
-  /** The topics that take no writes whether or not the current unconfirmed failure proves real. */
-  get confirmedTopics(): ImpactSample['unwritable'] | undefined {
-    return this.#overlap?.certainTopics
+  /** The uninterrupted periods in each state. */
+  get runs(): readonly ImpactRun[] {
+    const earlier = this.#unrecorded?.impact.runs ?? []
+    return joinedRuns([
+      ...earlier,
+      ...clientRuns(this.#downtime, this.interval),
+      ...realRuns(this.#observed.runs, this.#doubted),
+    ])
   }
 
-  get latestRuns(): readonly ImpactRun[] {
-    return this.#impact.latestRuns
+  get #doubted(): Doubted {
+    return { unconfirmed: this.unconfirmed, losses: this.#facts.losses }
   }
 
   /** Whether partitions were without writes at any time after `changedAt`. */
   get isStillUnwritable(): boolean {
-    return (this.#impact.latestRun('unwritable')?.until ?? 0) > this.#facts.changedAt
+    return this.runs.some(({ severity, until }) => severity === 'unwritable' && until > this.#facts.changedAt)
+  }
+
+  /** Takes the newest record of downtime. If that has dropped periods of the incident, their impact is kept here. */
+  read(downtime: Downtime): void {
+    const { from, until: end } = this.interval
+    const until = Math.min(end, downtime.keptFrom)
+    if (until > from) {
+      const [earlier, impact] = [this.#unrecorded?.impact, impactOf(this.#downtime, { from, until }, [])]
+      this.#unrecorded = { until, impact: earlier === undefined ? impact : sumOfImpacts(earlier, impact) }
+      this.change({ unconfirmed: this.unconfirmed.filter((period) => period.until <= until) })
+    }
+    this.#downtime = downtime
   }
 
   /** The end of an incident that is found recovered at `now`. It leaves out a final wait for the verdict on a hang. */
   endOf(now: number): number {
     const { losses, degraded, faults = [], gaps, test } = this.#facts
-    const others = [...this.latestRuns, ...degraded, ...faults, ...gaps, ...(test ? [test] : [])]
+    const others = [...this.runs, ...degraded, ...faults, ...gaps, ...(test ? [test] : [])]
     return Math.min(now, Math.max(endBeforeVerdictOf(losses) ?? now, ...others.map(({ until = now }) => until)))
   }
 
@@ -196,9 +229,7 @@ export class IncidentDraft {
   addGap(gap: Period): void {
     const earlier = this.#facts.gaps.filter(({ from }) => from !== gap.from)
     this.change({ gaps: keepEnds([...earlier, gap], maxItems.gaps) })
-    this.#hasChangedSinceGap = false
-    this.#impact.interrupt()
-    this.#overlap?.impactIfRefuted.interrupt()
+    this.#isAfterGap = true
   }
 
   addNote(note: string): void {
@@ -234,15 +265,14 @@ export class IncidentDraft {
     )
   }
 
-  /** Returns the period whose impact was taken back, if this sample refutes one. */
-  observe(sample: ImpactSample, state: ObservedSituation, before: ObservedSituation): Refuted | undefined {
-    const { from, gaps, unconfirmed, faults, losses: known } = this.#facts
+  observe(sample: ImpactSample, state: ObservedSituation, before: ObservedSituation): void {
+    const { from, faults, losses: known } = this.#facts
     const failures = nextServerFailures(known, state)
     const added = failures.filter(
       (failure) => !known.some((k) => k.lostAt === failure.lostAt && serverKey(k) === serverKey(failure)),
     )
     const brokers = added.filter(({ kind }) => kind === 'broker')
-    const lostAt = brokers.length > 0 ? Math.min(...brokers.map((failure) => failure.lostAt)) : undefined
+    const since = Math.max(from, Math.min(sample.at, ...brokers.map(({ lostAt }) => lostAt)))
     const wasAffected = this.#last !== undefined && affectsClients(this.#last)
     const isChanged = added.length > 0 || (sample.isKnown && affectsClients(sample) !== wasAffected)
     this.change({
@@ -264,33 +294,47 @@ export class IncidentDraft {
     if (state.failovers.records.some((record) => record.until === undefined && isPartlyRefuted(record)))
       this.addNote(partlyRefutedNote)
     this.#followDemotions(state, before)
-    if (lostAt !== undefined) this.#beginUnconfirmed(lostAt)
-    if (sample.isKnown) {
-      const lastGap = gaps.at(-1)
-      this.#followChanges(state, lastGap)
-      const earliest = unconfirmed.at(-1)?.until ?? from
-      const { unwritable, groups, lateIsr } = state.ledger
-      const closed = { unwritable: unwritable.closed, groups: groups?.closed }
-      const timing = { from: earliest, lastGap, hasClusterChanged: this.#hasChangedSinceGap, lostAt, closed }
-      this.#impact.observe(sample, timing)
-      this.#followCertainImpact(sample, state, timing)
-      if (lateIsr?.hasUnderMinIsr === true) this.addNote(lateIsrNote)
-      this.#last = sample
-    }
+    if (sample.isKnown) this.#addSample(sample, since, state, before)
     this.observeAftermath(state, before)
-    const refuted = this.#followOverlap(sample) ?? this.#followUnconfirmed(sample)
     if (!this.#facts.isListed && this.#isWorthListing(state, before)) this.change({ isListed: true })
-    return refuted
+  }
+
+  #addSample(sample: ImpactSample, since: number, state: ObservedSituation, before: ObservedSituation): void {
+    const { downtime, ledger } = state
+    const { runs, areGroupsKnown = false, mayHaveMissedGroups = false } = this.#observed
+    const change = { last: this.#isAfterGap ? undefined : this.#last, since, before: before.downtime, downtime }
+    const lacksOffsets = ledger.unwritable.open.has(offsetsTopic)
+    this.#observed = {
+      ...this.#observed,
+      runs: nextStateRuns(runs, sample, change, this.#doubted),
+      areGroupsKnown: areGroupsKnown || sample.areGroupsKnown,
+      mayHaveMissedGroups: mayHaveMissedGroups || (lacksOffsets && !sample.areGroupsKnown),
+      ...(lacksOffsets && hasOneOffsetsReplica(state) && { lackedOffsetsReplica: true }),
+    }
+    if (ledger.lateIsr?.hasUnderMinIsr === true) this.addNote(lateIsrNote)
+    this.#last = sample
+    this.#isAfterGap = false
+  }
+
+  #addEvents(state: ObservedSituation, before: ObservedSituation): void {
+    const lost = new Set(this.#observed.lostQuorums)
+    const ofQuorums = quorumEventsBetween(before, state, lost)
+    for (const event of ofQuorums) {
+      if (event.kind === 'lost') lost.add(event.quorum)
+      if (event.kind === 'back') lost.delete(event.quorum)
+    }
+    const added = [
+      ...ofQuorums.map((event) => ({ at: state.at.wall, text: quorumEventText(event) })),
+      ...dataLossEvents(before, state),
+    ]
+    const events = keepEnds([...this.#observed.events, ...added], maxItems.events)
+    this.#observed = { ...this.#observed, events, lostQuorums: [...lost] }
   }
 
   /** Adds what may come to light only after the recovery, above all lost records. */
   observeAftermath(state: ObservedSituation, before: ObservedSituation): void {
     const { until, lossCheck, dataLoss } = this.#facts
-    for (const impact of [this.#impact, this.#overlap?.impactIfRefuted]) {
-      for (const event of quorumEventsBetween(before, state, impact?.lostQuorums))
-        impact?.addQuorumEvent(event, state.at.wall)
-      impact?.addEvents(dataLossEvents(before, state))
-    }
+    this.#addEvents(state, before)
     if (until === undefined || lossCheck === 'pending') this.change({ lossCheck: dataLossCheckOf(state) })
     if (isUncheckedReplacement(before, state)) {
       this.change({ dataLoss: { ...dataLoss, check: worseCheck(dataLoss.check, 'pending') } })
@@ -306,10 +350,14 @@ export class IncidentDraft {
   /** The record as of `now`, without timeline rows. */
   record(now: number): Omit<IncidentRecord, 'lanes'> {
     const { id, from, until, losses, degraded, advice, alerts, gaps, isStartSeen, notes } = this.#facts
-    const { dataLoss, lossCheck, wasOverdue, unconfirmed, faults, test, demotions, uncleanAt, wasUnderMinIsr } =
-      this.#facts
-    const unconfirmedFailure = this.#unconfirmed?.isProbable === false ? this.#unconfirmed : undefined
-    const impact = (unconfirmedFailure ? new ClientImpact(unconfirmedFailure.impactBefore) : this.#impact).record()
+    const { dataLoss, lossCheck, wasOverdue, faults, test, demotions, uncleanAt, wasUnderMinIsr } = this.#facts
+    const { unconfirmed } = this
+    const impact = this.#impact()
+    const isOverlapped = unconfirmed.some((period) =>
+      impact.periods?.some(
+        (other) => Math.min(period.until, other.until) - Math.max(period.from, other.from) >= minImpactMs,
+      ),
+    )
     const isAccepted = losses.length > 0 && losses.every(({ isInTurn }) => isInTurn === true) && !wasOverdue
     return {
       id,
@@ -331,30 +379,28 @@ export class IncidentDraft {
       alerts,
       warnings: this.#facts.warnings,
       gaps,
-      unconfirmed: unconfirmedFailure
-        ? [...unconfirmed, { from: Math.max(from, unconfirmedFailure.from), until: until ?? now }]
-        : unconfirmed,
+      unconfirmed,
       isStartSeen,
       isDisruptive: hasImpact(impact.runs, wasUnderMinIsr === true ? minImpactMs : minOutageMs) && !isAccepted,
-      notes,
+      notes: isOverlapped ? [...new Set([...notes, overlapNote])] : notes,
+    }
+  }
+
+  #impact(): ImpactRecord {
+    const { runs, events, areGroupsKnown, mayHaveMissedGroups, lackedOffsetsReplica } = this.#observed
+    const recorded = impactOf(this.#downtime, this.interval, realRuns(runs, this.#doubted))
+    const impact = this.#unrecorded === undefined ? recorded : sumOfImpacts(this.#unrecorded.impact, recorded)
+    const hasGroups = (impact.groups?.length ?? 0) > 0 || (areGroupsKnown === true && mayHaveMissedGroups !== true)
+    return {
+      ...impact,
+      groups: hasGroups ? (impact.groups ?? []) : undefined,
+      lackedOffsetsReplica,
+      events: keepEnds([...realEvents(events, this.#doubted), ...impact.events], maxItems.events),
     }
   }
 
   save(): SavedDraft {
-    return { facts: this.#facts, impact: this.#impact.save(), doubt: this.#unconfirmed }
-  }
-
-  /**
-   * Notes whether a leader, an ISR or a server has changed since the last gap began. Such changes end outages, so the
-   * outage after the gap may then be a new one: see `startOf` in client-impact.ts.
-   */
-  #followChanges({ judgement: { partitions } }: ObservedSituation, gap: Period | undefined): void {
-    const { losses, fingerprint: before } = this.#facts
-    const fingerprint = partitions === undefined ? before : fingerprintOf(partitions, losses)
-    this.change({ fingerprint })
-    if (gap === undefined) return
-    const haveServersChanged = losses.some(({ lostAt, backAt = lostAt }) => backAt > gap.from)
-    this.#hasChangedSinceGap ||= haveServersChanged || (before !== undefined && before !== fingerprint)
+    return { facts: this.#facts, observed: this.#observed, unrecorded: this.#unrecorded }
   }
 
   /** Keeps one note for each unstable server, with the figures that the status last gave. */
@@ -379,68 +425,6 @@ export class IncidentDraft {
   }
 
   /**
-   * Saves the impact so far, to return to it if the unreachable brokers prove to have been working: see
-   * confirmation.ts.
-   */
-  #beginUnconfirmed(from: number): void {
-    if (this.#unconfirmed !== undefined || this.#overlap !== undefined) return
-    const impactBefore = this.#impact.save()
-    if (this.#last !== undefined && affectsClients(this.#last))
-      this.#overlap = new OverlappingUnconfirmedFailure({ from }, impactBefore, this.#last.groups)
-    else this.#unconfirmed = { from, isProbable: true, impactBefore }
-  }
-
-  /**
-   * Tracks the impact of other faults during an unconfirmed failure. That impact does not confirm the failure, and
-   * still counts if the failure is refuted.
-   */
-  #followCertainImpact(sample: ImpactSample, state: ObservedSituation, timing: ImpactTiming): void {
-    const unconfirmed = this.#overlap?.doubt ?? this.#unconfirmed
-    if (unconfirmed === undefined) return
-    const certain = certainImpactOf(unconfirmed, this.#facts.losses, sample, state)
-    if (this.#unconfirmed !== undefined && certain.unwritable.count > 0) {
-      this.#overlap = new OverlappingUnconfirmedFailure(unconfirmed, this.#unconfirmed.impactBefore)
-      this.#unconfirmed = undefined
-    }
-    this.#overlap?.observe(sample, certain, timing)
-  }
-
-  #followOverlap(sample: ImpactSample): Refuted | undefined {
-    const overlap = this.#overlap
-    if (overlap === undefined) return undefined
-    this.#confirmation = overlap.judge(this.#facts.losses)
-    if (this.#confirmation !== 'probable') this.#overlap = undefined
-    if (this.#confirmation !== 'refuted') return undefined
-    this.addNote(overlapNote)
-    return {
-      period: this.#takeBack(overlap.doubt.from, sample.at, overlap.impactIfRefuted),
-      remainingRuns: overlap.runs,
-    }
-  }
-
-  #followUnconfirmed(sample: ImpactSample): Refuted | undefined {
-    const unconfirmed = this.#unconfirmed
-    if (unconfirmed === undefined) return undefined
-    const confirmation = confirmationOf(unconfirmed, this.#facts.losses)
-    this.#confirmation = confirmation
-    const isProbable = isPresumedReal({ confirmation })
-    this.#unconfirmed = isFinal({ confirmation }) ? undefined : { ...unconfirmed, isProbable }
-    if (confirmation !== 'refuted') return undefined
-    return {
-      period: this.#takeBack(unconfirmed.from, sample.at, new ClientImpact(unconfirmed.impactBefore)),
-      remainingRuns: [],
-    }
-  }
-
-  #takeBack(since: number, until: number, remaining: ClientImpact): Period {
-    const { from, unconfirmed } = this.#facts
-    const period = { from: Math.max(from, since), until }
-    this.#impact = remaining
-    this.change({ unconfirmed: keepEnds([...unconfirmed, period], maxItems.gaps) })
-    return period
-  }
-
-  /**
    * Whether the draft is listed as an incident. The normal work of a healthy cluster is not listed, such as electing
    * the leaders of a new topic. An impact must last 5 s, so partitions that are leaderless for 3 s do not count. With a
    * confirmed broker failure, or a leader that stalls or rejects writes, 1 s is enough. Under-replication alone must
@@ -461,13 +445,15 @@ export class IncidentDraft {
       this.#last?.hasSymptom !== false &&
       (observedMs >= minSymptomMs ||
         losses.some((failure) => isStillDown(failure) && now - failure.lostAt >= minSymptomMs))
-    const { runs } = this.#impact
+    const { runs } = this
     const hasLostQuorum = runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs)
     // The metrics count even a brief fault, so the list must show it too. `before` is needed because the sample that
     // takes the impact over 1 s may be the one in which the fault is gone.
-    const isFault = this.#confirmation === 'confirmed' || [before, state].some(failsAtLeader)
+    const isFault =
+      losses.some(({ kind, confirmation }) => kind === 'broker' && confirmation === 'confirmed') ||
+      [before, state].some(failsAtLeader)
     const minMs = isFault ? minImpactMs : minOutageMs
-    const isSerious = this.unconfirmedSince === undefined && (hasImpact(runs, minMs) || hasLostQuorum)
+    const isSerious = hasImpact(runs, minMs) || hasLostQuorum
     return isDown || isLasting || isSerious || degraded.length > 0 || this.#facts.crashLoopFrom !== undefined
   }
 }

@@ -24,6 +24,7 @@ import {
 import { isControllerOfCombinedNode, type ObservedSituation } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { isFinal, isStillDown, lastConfirmationOf } from '../../engine/tracking/failovers/confirmation.ts'
+import { allServers } from '../../engine/tracking/failovers/servers.ts'
 import { isUndecidedHang } from '../../engine/tracking/failovers/ended-hang.ts'
 import type { FailedServer } from '../../engine/records/failovers.ts'
 
@@ -49,6 +50,8 @@ export function nextServerFailures(
   }
   const updated = before.map((failure): ServerFailure => {
     const member = members.get(serverKey(failure))
+    if (failure.isRemoved === true && isInClusterAgain(failure, state))
+      return { ...failure, isRemoved: undefined, backAt: failure.backAt ?? now, overAt: now }
     if (failure.overAt !== undefined) return withLateVerdict(failure, member)
     if (member !== undefined && isSameFailure(failure, member)) {
       const { lostAt, turnUntil, isSpare, nodeId, lostHost = hostFailedWith(failure, state) } = failure
@@ -70,6 +73,11 @@ export function nextServerFailures(
     (member) => isStillDown(member) && !followed.has(serverKey(member)) && !isControllerOfCombinedNode(member, state),
   )
   return withoutExcess([...updated, ...added.map((member) => withTurn(newFailure(member, state)))].map(withNextVerdict))
+}
+
+/** Whether a server that was taken as removed is listed again, and responds. */
+function isInClusterAgain(failure: ServerFailure, state: ObservedSituation): boolean {
+  return allServers(state).some((server) => serverKey(server) === serverKey(failure) && server.state === 'up')
 }
 
 /**

@@ -2,15 +2,7 @@
  * What is recorded of an incident: facts and times (Unix ms), from which describe.ts makes the sentences. Records are
  * saved in the state file as they are, so their field names must not change.
  */
-import type {
-  AlertEvent,
-  Event,
-  GroupImpact,
-  OfflinePartitions,
-  TimelineRow,
-  TopicImpact,
-  Warning,
-} from '../../model/records/incident.ts'
+import type { AlertEvent, Event, GroupImpact, TimelineRow, TopicImpact, Warning } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import type { FailedServer } from '../../engine/records/failovers.ts'
 import type { FaultOrigin } from './origins.ts'
@@ -283,19 +275,25 @@ export function sumOfDataLoss(a: DataLossRecord, b: DataLossRecord): DataLossRec
   }
 }
 
-export function unionOfOffline(
-  a: OfflinePartitions | undefined,
-  b: OfflinePartitions | undefined,
-): OfflinePartitions | undefined {
-  if (a === undefined || b === undefined) return a ?? b
-  const ids = [...new Set([...a.ids, ...b.ids])].sort((x, y) => x - y)
-  const hasMore = a.hasMore || b.hasMore || ids.length > maxItems.offlinePartitions
-  return { ids: ids.slice(0, maxItems.offlinePartitions), hasMore }
-}
-
 /** User topics first, then the longest outage. */
 export function byImpact(a: TopicImpact, b: TopicImpact): number {
   return Number(a.isInternal) - Number(b.isInternal) || b.unwritableMs - a.unwritableMs || b.partitions - a.partitions
+}
+
+/** Joins each run to the previous one of its severity, if that ends at its start and the result `fits`. */
+export function joinedRuns(
+  runs: readonly ImpactRun[],
+  fits: (run: ImpactRun) => boolean = () => true,
+): readonly ImpactRun[] {
+  const result: ImpactRun[] = []
+  for (const run of runs) {
+    const index = result.findLastIndex(({ severity }) => severity === run.severity)
+    const { from, until, min, max } = result[index] ?? { ...run, until: Number.NaN }
+    const both = { ...run, from, min: Math.min(min, run.min), max: Math.max(max, run.max) }
+    if (until === run.from && fits(both)) result[index] = both
+    else result.push(run)
+  }
+  return result
 }
 
 /** The longest run of each severity. */

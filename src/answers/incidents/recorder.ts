@@ -7,16 +7,19 @@
  *
  * The limits below are choices, not measurements.
  */
-import type { AlertEvent, Incident, TimelineRow, Warning } from '../../model/records/incident.ts'
+import type { AlertEvent, Incident, TimelineRow, TopicImpact, Warning } from '../../model/records/incident.ts'
 import type { Instant } from '../../model/time/instant.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 import { ClockFollower, time, type ClockStep, type WithClockSteps } from '../../model/time/time-shift.ts'
 import { AvailabilityRecorder } from './availability.ts'
-import { maxBridgedGapMs } from './client-impact.ts'
+import type { Downtime } from '../../engine/records/downtime.ts'
+import { maxPeriods, noDowntime, shiftDowntime } from '../../engine/tracking/downtime/downtime.ts'
+import { maxBridgedGapMs } from '../../engine/tracking/downtime/gaps.ts'
+import { clientRuns, sumOfTopic, topicImpactOf } from './client-impact.ts'
 import { awaitsRepeat, continuedRecords } from './repeats.ts'
 import { describeIncident, incidentKindOf } from './describe.ts'
-import { IncidentDraft, isDataAtRisk, type SavedDraft } from './draft.ts'
+import { IncidentDraft, isDataAtRisk } from './draft.ts'
 import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { dataLossBetween } from './events.ts'
 import { alertNames, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
@@ -24,10 +27,11 @@ import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../../engine/trac
 import { lengthOf, maxItems, type IncidentRecord, type Period } from './record.ts'
 import { maxIncidentRecords, newId } from '../../model/records/incident-ids.ts'
 import { awaitsNextRestart, continuesRollingRestart, joined } from './rolling-restart.ts'
+import type { IncidentInterval, SavedProgress } from './progress.ts'
 import { sampleOf, type ObservedSituation, type ImpactSample } from './sample.ts'
 import { simultaneousWithinMs } from './story.ts'
 import { shiftPeriod, shiftProgress } from './time-shift.ts'
-import { readingsOf, TimelineRecorder, timelineMs, type StoredRow } from './timeline.ts'
+import { readingsOf, TimelineRecorder, timelineMs, type Marks } from './timeline.ts'
 import { nextWarnings, warningsBefore, type AlertReading } from './warnings.ts'
 
 export const retentionMs = 30 * 86_400_000
@@ -70,17 +74,6 @@ const timelineMargin = 0.05
 const clockNote =
   'The system clock was set during this incident. All times follow the new clock, and the durations leave out the jump.'
 
-/** What a restarted exporter needs to continue, apart from the finished records. */
-export interface SavedProgress {
-  readonly recordedSince: number
-  /** The time of the last sample, and of the last sample in which the partitions' availability was known. */
-  readonly sampledAt: number
-  readonly knownAt?: number | undefined
-  readonly draft?: SavedDraft | undefined
-  readonly warnings?: readonly Warning[] | undefined
-  readonly lanes: readonly StoredRow[]
-}
-
 const describeFinished = memoize((record: IncidentRecord, isProvisional: boolean) =>
   describeIncident(record, record.until ?? record.from, isProvisional),
 )
@@ -91,6 +84,8 @@ export class IncidentRecorder {
   /** Oldest first. */
   #finished: readonly IncidentRecord[] = []
   #draft: IncidentDraft | undefined
+  #downtime = noDowntime
+  #intervals: readonly IncidentInterval[] = []
   #warnings: readonly Warning[] = []
   #timeline = new TimelineRecorder()
   #sampledAt: number | undefined
@@ -136,19 +131,24 @@ export class IncidentRecorder {
   }
 
   observe(state: ObservedSituation & WithClockSteps, before: ObservedSituation): void {
-    if (state.judgement.reachable === undefined) return
     const now = state.at.wall
+    if (state.judgement.reachable === undefined) {
+      // A restored incident has a gap from the start, and not only once the first probes have ended.
+      const from = Math.max(this.#knownAt ?? 0, this.#draft?.facts.from ?? 0)
+      if (this.isOpen && now > from) this.#draft?.addGap({ from, until: now })
+      return
+    }
     this.#followClock(state)
+    this.#read(state.downtime, before.downtime)
     if (this.#isCalm(state, before)) return
     // The previous state counts as observed, even if `#isCalm` skipped its sample.
     const observedAt = Math.max(this.#sampledAt ?? now, before.at.wall)
     const previousAt = this.#isRunning && now - observedAt <= maxJudgementGapMs ? this.#sampledAt : undefined
-    const sample = sampleOf(state, this.#draft?.facts.losses ?? [])
+    const sample = sampleOf(state)
     this.#followGaps(sample, previousAt !== undefined)
     this.#followIncident(sample, state, before)
-    this.availability.observe(state, this.#draft?.confirmation, this.#draft?.confirmedTopics)
+    this.availability.observe(state)
     this.#timeline.add(readingsOf(sample, state, this.#draft?.facts.losses ?? []), now, previousAt)
-    this.#timeline.show(this.#draft?.latestRuns ?? [])
     if (this.#sampledAt !== undefined && now - this.#sampledAt > maxUnrecordedMs) {
       this.#unrecorded = { from: this.#sampledAt, until: now, recordedSince: this.#recordedSince }
       this.#recordedSince = now
@@ -224,14 +224,20 @@ export class IncidentRecorder {
       sampledAt: this.#sampledAt,
       knownAt: this.#knownAt,
       draft: this.#draft?.save(),
+      intervals: this.#intervals,
       warnings: this.#warnings.length > 0 ? this.#warnings : undefined,
       lanes: this.#timeline.save(),
     }
   }
 
-  restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined): void {
+  restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined, downtime = noDowntime): void {
     this.#finished = finished.slice(-maxIncidentRecords)
+    this.#downtime = downtime
     this.#resume(progress)
+    // The file lacked a valid record of downtime, so the impact until then is not known.
+    const { from = 0, until = 0 } = this.#draft?.interval ?? {}
+    const gap = { from, until: Math.min(until, downtime.keptFrom) }
+    if (lengthOf(gap) > 0) this.#draft?.addGap(gap)
     this.#isRunning = false
     this.#observedSince = undefined
     this.#lastGap = undefined
@@ -239,7 +245,8 @@ export class IncidentRecorder {
   }
 
   #resume(progress: SavedProgress | undefined): void {
-    this.#draft = progress?.draft && new IncidentDraft(progress.draft)
+    this.#draft = progress?.draft && new IncidentDraft(progress.draft, this.#downtime)
+    this.#intervals = progress?.intervals ?? []
     this.#warnings = progress?.warnings ?? []
     this.#timeline = new TimelineRecorder(progress?.lanes)
     this.#sampledAt = progress?.sampledAt
@@ -247,9 +254,22 @@ export class IncidentRecorder {
     this.#recordedSince = progress?.recordedSince
   }
 
+  /** Takes the newest record of downtime. What it has dropped since the previous one is still in that. */
+  #read(downtime: Downtime, before: Downtime): void {
+    if (downtime.keptFrom !== before.keptFrom) {
+      const marks = this.#marks(downtime.keptFrom)
+      if (marks !== undefined) this.#timeline.draw(marks)
+    }
+    this.#draft?.read(downtime)
+    this.availability.read(downtime)
+    this.#downtime = downtime
+  }
+
   #followClock(state: ObservedSituation & WithClockSteps): void {
     this.#steadySince ??= state.at.mono
     for (const step of this.#clock.newSteps(state)) {
+      this.#downtime = this.#isRunning ? shiftDowntime(this.#downtime, step) : state.downtime
+      this.availability.shift(step)
       this.#shift(step)
       this.#steadySince = state.at.mono
       if (this.isOpen) this.#draft?.addNote(clockNote)
@@ -314,8 +334,9 @@ export class IncidentRecorder {
     if (
       this.#draft !== undefined &&
       this.isOpen &&
-      at - this.#draft.facts.changedAt > (this.#draft.isStillUnwritable ? chronicOutageMs : chronicMs) &&
-      this.#draft.hasNewFault(sample, state)
+      at - this.#draft.facts.changedAt > chronicMs &&
+      this.#draft.hasNewFault(sample, state) &&
+      (at - this.#draft.facts.changedAt > chronicOutageMs || !this.#draft.isStillUnwritable)
     ) {
       this.#split(this.#draft, sample, state)
     }
@@ -333,11 +354,7 @@ export class IncidentRecorder {
     if (state.ledger.recorded !== before.ledger.recorded) {
       draft.change({ from: Math.min(draft.facts.from, this.#startOf(sample, state).from) })
     }
-    const refuted = draft.observe(sample, state, before)
-    if (refuted !== undefined) {
-      this.#timeline.retract(refuted.period)
-      this.#timeline.show(refuted.remainingRuns)
-    }
+    draft.observe(sample, state, before)
     if (sample.isRecovered) this.#close(draft, at)
   }
 
@@ -347,15 +364,15 @@ export class IncidentRecorder {
    * the last gap or of the previous incident.
    */
   #startOf(
-    { at, unwritable }: ImpactSample,
-    { failovers, judgement }: ObservedSituation,
+    { at }: ImpactSample,
+    { failovers, judgement, downtime }: ObservedSituation,
   ): { firstSymptom: number; from: number } {
     const symptoms = [
       ...failovers.records.flatMap(({ members }) => members.filter(isStillDown)).map(({ lostAt }) => lostAt),
       ...[...(judgement.degradation?.brokers.values() ?? [])].map(({ since }) => since),
+      ...downtime.open.flatMap(({ kind, from }) => (kind === 'unwritable' ? from : [])),
     ]
-    let firstSymptom = Math.min(at, ...symptoms)
-    for (const { since } of unwritable.values()) firstSymptom = Math.min(firstSymptom, since)
+    const firstSymptom = Math.min(at, ...symptoms)
     const previousEnd = this.#finished.findLast(({ until = at }) => until <= at)?.until ?? -Infinity
     return { firstSymptom, from: Math.max(firstSymptom, at - maxBackdatingMs, this.#observedSince ?? at, previousEnd) }
   }
@@ -372,7 +389,7 @@ export class IncidentRecorder {
       (wasHealthy || from - observedSince > maxJudgementGapMs) && !down.some(({ isFoundLost }) => isFoundLost)
     const warnings = warningsBefore(this.#warnings, from)
     const start = { id: newId(from, this.#finished), from, isStartSeen, gaps: [], notes }
-    return IncidentDraft.open({ ...start, ...(warnings.length > 0 && { warnings }) })
+    return IncidentDraft.open({ ...start, ...(warnings.length > 0 && { warnings }) }, state.downtime)
   }
 
   /** Reopens the incident after a relapse. A gap between the recovery and the relapse becomes part of the incident. */
@@ -396,7 +413,7 @@ export class IncidentRecorder {
       lengthOf(gap) > maxBridgedGapMs &&
       now - gap.until <= firstProofMs &&
       gap.from > draft.facts.from &&
-      draft.latestRuns.every(({ until }) => until <= gap.until + simultaneousWithinMs)
+      draft.runs.every(({ until }) => until <= gap.until + simultaneousWithinMs)
     if (!isEndUnobserved) {
       draft.change({ until: draft.endOf(now) })
       return
@@ -421,8 +438,12 @@ export class IncidentRecorder {
   }
 
   #finish(): void {
-    this.availability.endIncident()
+    const { id = '', from = 0, until = 0, isListed = false } = this.#draft?.facts ?? {}
+    const marks = this.#marks()
+    this.availability.endIncident(until)
     this.#finished = this.#records()
+    if (marks !== undefined) this.#timeline.draw(marks)
+    if (isListed) this.#intervals = [...this.#intervals, { id, from, until }].slice(-maxPeriods)
     this.#draft = undefined
     this.#prunedAt = -Infinity
   }
@@ -448,6 +469,22 @@ export class IncidentRecorder {
   }
 
   #describe(record: IncidentRecord): Incident {
+    const incident = this.#describeListed(record)
+    if (incident.moreTopics === 0) return incident
+    const downtime = this.#downtime
+    const { id, from, until = Infinity } = this.#draft?.facts ?? {}
+    const known = id === undefined || from === undefined ? this.#intervals : [...this.#intervals, { id, from, until }]
+    const ids = new Set([record.id, ...record.aliases])
+    const intervals = known.filter((interval) => ids.has(interval.id) && interval.from >= downtime.keptFrom)
+    if (intervals.length < ids.size) return incident
+    const impactOn = (topic: string): TopicImpact | undefined => {
+      const parts = intervals.flatMap((interval) => topicImpactOf(downtime, interval, topic) ?? [])
+      return parts.length === 0 ? undefined : parts.reduce(sumOfTopic)
+    }
+    return { ...incident, impactOn }
+  }
+
+  #describeListed(record: IncidentRecord): Incident {
     const now = this.#sampledAt ?? record.from
     if (record.until === undefined) return describeIncident(record, now)
     const isDraft = !this.#finished.includes(record)
@@ -461,8 +498,22 @@ export class IncidentRecorder {
   }
 
   #timelineRowsOf(period: Period): readonly TimelineRow[] {
-    const from = this.#draft?.unconfirmedSince
-    return this.#timeline.lanes(period, from === undefined ? undefined : { from, until: Infinity })
+    return this.#timeline.lanes(period, this.#marks())
+  }
+
+  /** What the draft shows in the timeline, up to `end`. */
+  #marks(end = Infinity): Marks | undefined {
+    if (this.#draft === undefined) return undefined
+    const {
+      interval: { from, until },
+      unconfirmed,
+    } = this.#draft
+    const interval = { from, until: Math.min(until, end) }
+    return {
+      seen: clientRuns(this.#downtime, interval, 'seen'),
+      counted: clientRuns(this.#downtime, interval),
+      unconfirmed,
+    }
   }
 
   /**
@@ -472,6 +523,7 @@ export class IncidentRecorder {
    */
   #prune({ wall: now, mono }: Instant): void {
     this.#prunedAt = now
+    this.#intervals = this.#intervals.filter(({ from }) => from >= this.#downtime.keptFrom)
     const steadyMs = mono - (this.#steadySince ?? mono)
     if (steadyMs >= timelineMs) this.#timeline.forgetBefore(Math.min(now - timelineMs, this.#draft?.facts.from ?? now))
     const kept = withinLimits(this.#finished, now, steadyMs >= retentionMs)

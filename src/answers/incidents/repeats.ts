@@ -25,8 +25,9 @@ export function instabilityStart(state: ObservedSituation, known: number | undef
 }
 
 /**
- * The servers that a record names as faulty, by `serverKey`. An exit that may be planned work does not count, and a
- * quorum server's exit always may be. Nor does a failure that only the exporter saw.
+ * The servers that a record names as faulty, by `serverKey`. A failure that only the exporter saw does not count, nor
+ * does an exit that may be planned work. A quorum server's exit always may be, and so may a broker's exit without a
+ * known cause, unless it disrupted clients.
  */
 function faultyServersOf(record: RecordFacts): readonly string[] {
   if (record.test !== undefined) return []
@@ -34,7 +35,9 @@ function faultyServersOf(record: RecordFacts): readonly string[] {
     .roots.filter(({ kind, serverFailure, degraded, fault }) =>
       serverFailure === undefined
         ? degraded !== undefined || (fault !== undefined && isOfInstability(fault))
-        : kind !== 'unconfirmed' && kind !== 'down' && !isPlanned(serverFailure),
+        : kind !== 'unconfirmed' &&
+          !isPlanned(serverFailure) &&
+          (kind !== 'down' || (serverFailure.kind === 'broker' && record.isDisruptive)),
     )
     .flatMap(({ servers }) => servers.map(serverKey))
 }

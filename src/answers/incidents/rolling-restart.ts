@@ -7,22 +7,17 @@
  * The three time limits are choices. Smaller ones would split slow restarts or report them as failures. Larger ones
  * would join unrelated work, or report failures as restarts.
  */
-import type { GroupImpact, TopicImpact } from '../../model/records/incident.ts'
 import { diagnose } from './causes.ts'
+import { sumOfImpacts } from './client-impact.ts'
 import { isDataAtRisk } from './draft.ts'
 import type { ServerIdentity } from './failure-text.ts'
 import {
-  bounded,
-  byImpact,
   hasOutlastedTurn,
   isPlanned,
   keepEnds,
   lengthOf,
-  longestRuns,
   maxItems,
   sumOfDataLoss,
-  unionOfOffline,
-  type ImpactRecord,
   type IncidentRecord,
   type ServerFailure,
 } from './record.ts'
@@ -236,39 +231,5 @@ export function joined(earlier: Record, later: Record): Record {
     isStartSeen: earlier.isStartSeen,
     isDisruptive: earlier.isDisruptive || later.isDisruptive,
     notes: [...new Set([...earlier.notes, ...later.notes])],
-  }
-}
-
-function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
-  const topics = [...Map.groupBy([...a.topics, ...b.topics], ({ topic }) => topic).values()].map((parts) =>
-    parts.reduce((sum, part): TopicImpact => ({
-      ...sum,
-      unwritableMs: sum.unwritableMs + part.unwritableMs,
-      unreadableMs: sum.unreadableMs + part.unreadableMs,
-      partitions: Math.max(sum.partitions, part.partitions),
-      offline: unionOfOffline(sum.offline, part.offline),
-    })),
-  )
-  const groups = [...Map.groupBy([...(a.groups ?? []), ...(b.groups ?? [])], ({ group }) => group).values()].map(
-    (parts) => parts.reduce((sum, part): GroupImpact => ({ ...sum, stalledMs: sum.stalledMs + part.stalledMs })),
-  )
-  return {
-    span: a.span && b.span ? { from: a.span.from, until: b.span.until } : (a.span ?? b.span),
-    topics: topics.sort(byImpact).slice(0, maxItems.topics),
-    // Take the maximum and not the sum, because the unlisted names of both records may be the same ones.
-    moreTopics: Math.max(a.moreTopics, b.moreTopics, topics.length - maxItems.topics),
-    groups:
-      groups.length > 0
-        ? groups.sort((x, y) => y.stalledMs - x.stalledMs).slice(0, maxItems.groups)
-        : a.groups && b.groups,
-    moreGroups: Math.max(a.moreGroups, b.moreGroups, groups.length - maxItems.groups),
-    ...bounded({
-      periods: [...(a.periods ?? []), ...(b.periods ?? [])],
-      unlistedMs: (a.unlistedMs ?? 0) + (b.unlistedMs ?? 0),
-      stretches: [...(a.stretches ?? []), ...(b.stretches ?? [])],
-    }),
-    allUnwritableMs: (a.allUnwritableMs ?? 0) + (b.allUnwritableMs ?? 0) || undefined,
-    runs: longestRuns([...a.runs, ...b.runs]),
-    events: keepEnds([...a.events, ...b.events], maxItems.events),
   }
 }

@@ -1,11 +1,19 @@
 /** Lists the fields of the current incident that are timestamps. They are shifted when the system clock is set. */
 import type { AlertEvent, Event, Warning } from '../../model/records/incident.ts'
-import { eachOf, fieldsOf, fixed, time } from '../../model/time/time-shift.ts'
+import { eachOf, fieldsOf, fixed, someFieldsOf, time } from '../../model/time/time-shift.ts'
 import { failedServerShifts } from '../../engine/tracking/failovers/server-loss.ts'
-import type { SavedDurations, SavedImpact, Total } from './client-impact.ts'
-import type { DraftFacts, SavedDraft } from './draft.ts'
-import type { Advice, DegradedPeriod, FaultPeriod, ServerFailure, Period, ImpactRun, TestPeriod } from './record.ts'
-import type { SavedProgress } from './recorder.ts'
+import type { DraftFacts, Observations, SavedDraft } from './draft.ts'
+import type {
+  Advice,
+  DegradedPeriod,
+  FaultPeriod,
+  ServerFailure,
+  Period,
+  ImpactRecord,
+  ImpactRun,
+  TestPeriod,
+} from './record.ts'
+import type { IncidentInterval, SavedProgress } from './progress.ts'
 import type { StoredRow } from './timeline.ts'
 
 const period = { from: time, until: time }
@@ -15,31 +23,25 @@ export const shiftPeriod = fieldsOf<Period>(period)
 const events = eachOf(fieldsOf<Event>({ at: time, evidence: fixed }))
 const warnings = eachOf(fieldsOf<Warning>({ at: time, seenAt: time, firedAt: time }))
 const runs = eachOf(fieldsOf<ImpactRun>({ ...period, min: fixed, max: fixed }))
-const durations = fieldsOf<SavedDurations>({
-  totals: eachOf(fieldsOf<Total>({ from: time, until: time, ms: fixed, partitions: fixed, offline: fixed })),
-  count: fixed,
-})
 
-export const shiftImpact = fieldsOf<SavedImpact>({
+const impact = fieldsOf<ImpactRecord>({
   span: shiftPeriod,
   periods: eachOf(shiftPeriod),
   unlistedMs: fixed,
   allUnwritableMs: fixed,
   stretches: runs,
-  unwritable: durations,
-  unreadable: durations,
-  groups: durations,
-  latestRuns: runs,
-  longestRuns: runs,
+  topics: eachOf(someFieldsOf({ from: time })),
+  moreTopics: fixed,
+  groups: fixed,
+  moreGroups: fixed,
+  runs,
   events,
-  lostQuorums: fixed,
 })
 
 const facts = fieldsOf<DraftFacts>({
   ...period,
   changedAt: time,
   crashLoopFrom: time,
-  fingerprint: fixed,
   losses: eachOf(fieldsOf<ServerFailure>({ ...failedServerShifts, turnUntil: time })),
   degraded: eachOf(fieldsOf<DegradedPeriod>(period)),
   faults: eachOf(fieldsOf<FaultPeriod>({ ...period, brokers: fixed })),
@@ -56,9 +58,10 @@ const facts = fieldsOf<DraftFacts>({
   notes: fixed,
 })
 
-const unconfirmedFailure = fieldsOf<NonNullable<SavedDraft['doubt']>>({
-  from: time,
-  impactBefore: shiftImpact,
+const draft = fieldsOf<SavedDraft>({
+  facts,
+  observed: fieldsOf<Observations>({ runs, events, lostQuorums: fixed }),
+  unrecorded: fieldsOf<NonNullable<SavedDraft['unrecorded']>>({ until: time, impact }),
 })
 
 const segments = eachOf(fieldsOf<StoredRow['segments'][number]>(period))
@@ -68,6 +71,7 @@ export const shiftProgress = fieldsOf<SavedProgress>({
   sampledAt: time,
   knownAt: time,
   warnings,
-  draft: fieldsOf<SavedDraft>({ facts, impact: shiftImpact, doubt: unconfirmedFailure }),
+  draft,
+  intervals: eachOf(fieldsOf<IncidentInterval>(period)),
   lanes: eachOf(fieldsOf<StoredRow>({ segments })),
 })

@@ -68,15 +68,9 @@ export class TimelineRecorder {
     }
   }
 
-  /** Shows each run as the newest fault of its row, so that the rows and the totals have the same periods. */
-  show(runs: readonly ImpactRun[]): void {
-    for (const { severity, from, until, min, max } of runs) {
-      const look = clientRows[severity]
-      const row = look && this.#rows.get(look.name)
-      if (look === undefined || row === undefined) continue
-      const label = extentText({ min, max }, look.labelOf)
-      row.segments = withNewestFault(row.segments, { from, until, phase: look.phase, state: 'critical', label })
-    }
+  /** Draws an incident into the rows for good. */
+  draw(marks: Marks): void {
+    for (const row of this.#rows.values()) row.segments = [...marked(row, marks)]
   }
 
   forgetBefore(time: number): void {
@@ -86,15 +80,10 @@ export class TimelineRecorder {
     }
   }
 
-  /** Relabels the outage in this period as "not confirmed", in all rows but those of servers. */
-  retract(period: Period): void {
-    for (const row of this.#rows.values()) row.segments = [...retracted(row, period)]
-  }
-
-  /** The timeline rows for a period. An outage within `unconfirmed` is shown as "not confirmed", as after `retract`. */
-  lanes({ from, until }: Period, unconfirmed?: Period): readonly TimelineRow[] {
+  /** The timeline rows for a period, with the `marks` of the current incident. */
+  lanes({ from, until }: Period, marks?: Marks): readonly TimelineRow[] {
     const lanes = [...this.#rows.values()].map((row): TimelineRow => {
-      const segments = (unconfirmed ? retracted(row, unconfirmed) : row.segments)
+      const segments = (marks ? marked(row, marks) : row.segments)
         .filter((segment) => segment.until > from && segment.from < until && lengthOf(segment) > 0)
         .map(({ state, label, ...span }) => {
           return { from: Math.max(span.from, from), until: Math.min(span.until, until), state, label }
@@ -126,20 +115,43 @@ function extend(segments: StoredSegment[], reading: RowState, now: number, previ
   if (segments.length > maxSegments) joinShortestPair(segments)
 }
 
-function withNewestFault(segments: readonly StoredSegment[], fault: StoredSegment): StoredSegment[] {
-  const before = segments
-    .filter(({ from }) => from < fault.from)
-    .map((segment) => (segment.until > fault.from ? { ...segment, until: fault.from } : segment))
-  const after = segments.filter(
-    ({ state, from, until }) => state !== 'critical' && (from >= fault.until || until > fault.until),
-  )
-  // If a fault was drawn until 22 s and its end is corrected to 20 s, the next segment must begin at 20 s too.
-  const shownUntil = Math.max(fault.until, segments.findLast(({ state }) => state === 'critical')?.until ?? 0)
-  const [next] = after
-  if (next !== undefined && next.from <= shownUntil) after[0] = { ...next, from: fault.until }
-  const all = [...before, fault, ...after]
+/** What an incident shows in the rows, so that the rows and its figures have the same periods. */
+export interface Marks {
+  /** The runs that the exporter saw, and those of them that count. */
+  readonly seen: readonly ImpactRun[]
+  readonly counted: readonly ImpactRun[]
+  readonly unconfirmed: readonly Period[]
+}
+
+function marked({ kind, name, segments }: StoredRow, { seen, counted, unconfirmed }: Marks): readonly StoredSegment[] {
+  const isFeigned = ({ state, from, until }: StoredSegment): boolean =>
+    state === 'critical' && unconfirmed.some((period) => period.from < until && from < period.until)
+  if (kind === 'quorum')
+    return segments.map((segment) => (isFeigned(segment) ? { ...segment, ...notConfirmed } : segment))
+  const segmentsOf = (runs: readonly ImpactRun[], shown?: RowState): readonly StoredSegment[] =>
+    runs.flatMap(({ severity, from, until, ...extent }) => {
+      const look = clientRows[severity]
+      if (look?.name !== name) return []
+      return {
+        from,
+        until,
+        ...(shown ?? { phase: look.phase, state: 'critical', label: extentText(extent, look.labelOf) }),
+      }
+    })
+  const all = [...segmentsOf(seen, notConfirmed), ...segmentsOf(counted)].reduce(withSegment, [...segments])
   while (all.length > maxSegments) joinShortestPair(all)
   return all
+}
+
+/** Puts a segment in place of what the row shows in its time. */
+function withSegment(segments: StoredSegment[], added: StoredSegment): StoredSegment[] {
+  const before = segments.flatMap((each) =>
+    each.from < added.from ? { ...each, until: Math.min(each.until, added.from) } : [],
+  )
+  const after = segments.flatMap((each) =>
+    each.until > added.until ? { ...each, from: Math.max(each.from, added.until) } : [],
+  )
+  return [...before, added, ...after]
 }
 
 const badness: readonly Segment['state'][] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
@@ -158,21 +170,14 @@ function joinShortestPair(segments: StoredSegment[]): void {
   segments.splice(index, 2, { ...worse, phase: joined, label, from: a.from, until: b.until })
 }
 
-function retracted({ kind, segments }: StoredRow, { from, until }: Period): readonly StoredSegment[] {
-  if (kind === 'server') return segments
-  return segments.map((segment) => {
-    const isUnconfirmed = segment.state === 'critical' && segment.until > from && segment.from < until
-    return isUnconfirmed ? { ...segment, ...reading('unknown', 'not confirmed') } : segment
-  })
-}
-
 const reading = (state: Segment['state'], label: string): RowState => ({ phase: label, state, label })
 const ok = reading('ok', '')
 const unknown = reading('unknown', 'unknown')
+const notConfirmed = reading('unknown', 'not confirmed')
 
 /**
- * The current state of each row. `failures` are those of the current incident. `TimelineRecorder.show` sets the times
- * and labels of the faults that affect clients.
+ * The current state of each row. `failures` are those of the current incident. The faults that affect clients are not
+ * among them: the incident's `Marks` are drawn over those rows.
  */
 export function readingsOf(
   sample: ImpactSample,
@@ -193,7 +198,7 @@ export function readingsOf(
     }),
     ['quorum', 'quorum', sample.counts.quorum_lost > 0 ? reading('critical', 'lost') : (worstQuorum ?? unknown)],
     ['writes', 'writes', writesReading(sample, state)],
-    ['groups', 'groups', groupsReading(sample)],
+    ['groups', 'groups', sample.areGroupsKnown ? ok : unknown],
   ]
 }
 
@@ -233,12 +238,5 @@ function quorumReading(verdict: QuorumVerdict, isMaintenance: boolean): RowState
 }
 
 function writesReading({ isKnown, counts: { unwritable } }: ImpactSample, { judgement }: ObservedSituation): RowState {
-  if (unwritable > 0) return reading('critical', 'unwritable')
-  return isKnown && judgement.health?.unjudged === 0 ? ok : unknown
-}
-
-function groupsReading({ groups }: ImpactSample): RowState {
-  if (groups === undefined) return unknown
-  if (groups.size === 0) return ok
-  return reading('critical', 'stalled')
+  return unwritable > 0 || (isKnown && judgement.health?.unjudged === 0) ? ok : unknown
 }

@@ -5,7 +5,6 @@
 
 /**
  * One day of one topic.
- * - `doubtedMs` is time without writes that Kafka has not confirmed yet: see confirmation.ts.
  * - `maintenanceMs` is the part of `unwritableMs` that belongs to incidents that ended as maintenance.
  * - `currentMs` is the part of `unwritableMs` that belongs to the current incident, whose kind can still change.
  */
@@ -13,7 +12,6 @@ export type TopicDay = readonly [
   day: number,
   unwritableMs: number,
   unobservedMs: number,
-  doubtedMs: number,
   maintenanceMs: number,
   currentMs: number,
 ]
@@ -37,14 +35,7 @@ interface Totals {
 
 const noTotals: Totals = { unwritableMs: 0, unobservedMs: 0, minObservedMs: 0 }
 
-const sumOf = (a: TopicDay, b: TopicDay): TopicDay => [
-  a[0],
-  a[1] + b[1],
-  a[2] + b[2],
-  a[3] + b[3],
-  a[4] + b[4],
-  a[5] + b[5],
-]
+const sumOf = (a: TopicDay, b: TopicDay): TopicDay => [a[0], a[1] + b[1], a[2] + b[2], a[3] + b[3], a[4] + b[4]]
 
 /** Adds the amounts to the entry of their day. `plus` returns that entry with the amounts added. */
 export function withEntry(
@@ -57,27 +48,31 @@ export function withEntry(
   return entry === undefined ? days.concat([added]) : days.with(index, plus(entry))
 }
 
-/** Returns a function that adds the amounts to a topic. */
+/** Returns a function that adds the amounts to a topic's days. */
 export function adding(added: TopicDay): (topic: TopicDays) => TopicDays {
   const plus = shared((entry: TopicDay) => sumOf(entry, added))
-  return shared((topic) => {
-    const { unwritableMs, unobservedMs, minObservedMs } = topic.totals ?? noTotals
-    const totals = { unwritableMs: unwritableMs + added[1], unobservedMs: unobservedMs + added[2], minObservedMs }
-    return { ...topic, days: withEntry(topic.days, added, plus), totals }
-  })
+  return shared((topic) => ({ ...topic, days: withEntry(topic.days, added, plus) }))
 }
 
-/** Resolves a day's unconfirmed time: it becomes downtime if `isOutage`, and otherwise unobserved time. */
-export function withoutUnconfirmed(entry: TopicDay, isOutage: boolean): TopicDay {
-  const ms = entry[3]
-  if (ms === 0) return entry
-  return sumOf(entry, isOutage ? [0, ms, 0, -ms, 0, ms] : [0, 0, ms, -ms, 0, 0])
+/**
+ * Returns a function that adds the amounts to a topic's totals. The counter of observed time has already counted time
+ * that turns out to be unobserved, so it does not advance for as long. `counted` is how far it has got.
+ */
+export function counting([, ms, missedMs]: TopicDay, counted: ObservedSoFar): (topic: TopicDays) => TopicDays {
+  return shared((topic) => {
+    const { unwritableMs, unobservedMs } = topic.totals ?? noTotals
+    const minObservedMs = countersOf(topic, counted).observedMs
+    return {
+      ...topic,
+      totals: { unwritableMs: unwritableMs + ms, unobservedMs: unobservedMs + missedMs, minObservedMs },
+    }
+  })
 }
 
 /** Resolves a day's downtime of the current incident. */
 export function withoutCurrent(entry: TopicDay, isMaintenance: boolean): TopicDay {
-  const ms = entry[5]
-  return ms === 0 ? entry : sumOf(entry, [0, 0, 0, 0, isMaintenance ? ms : 0, -ms])
+  const ms = entry[4]
+  return ms === 0 ? entry : sumOf(entry, [0, 0, 0, isMaintenance ? ms : 0, -ms])
 }
 
 /** The values of `Calendar.observedMs` when this process started, and now. */
@@ -91,28 +86,13 @@ export interface AvailabilityCounters {
   readonly observedMs: number
 }
 
-/**
- * The counters, which never decrease. Downtime is counted once it is confirmed. If it is refuted, the counter of observed
- * time has already counted it, and so does not advance for as long.
- */
+/** The counters, which never decrease. */
 export function countersOf({ appearedAt, totals = noTotals }: TopicDays, soFar: ObservedSoFar): AvailabilityCounters {
   const observedMs = soFar.now - Math.max(soFar.atStart, appearedAt) - totals.unobservedMs
   return { downtimeMs: totals.unwritableMs, observedMs: Math.max(totals.minObservedMs, observedMs) }
 }
 
-/** Resolves the unconfirmed time of all days, as `withoutUnconfirmed` does, and adds it to the totals. */
-export function withVerdict(topic: TopicDays, isOutage: boolean, soFar: ObservedSoFar): TopicDays {
-  const ms = topic.days.reduce((sum, entry) => sum + entry[3], 0)
-  if (ms === 0) return topic
-  const before = topic.totals ?? noTotals
-  const totals = isOutage
-    ? { ...before, unwritableMs: before.unwritableMs + ms }
-    : { ...before, unobservedMs: before.unobservedMs + ms, minObservedMs: countersOf(topic, soFar).observedMs }
-  return { ...topic, days: topic.days.map((entry) => withoutUnconfirmed(entry, isOutage)), totals }
-}
-
-export const hasLostWrites = ({ days }: TopicDays): boolean =>
-  days.some(([, unwritableMs, , unconfirmedMs]) => unwritableMs + unconfirmedMs > 0)
+export const hasLostWrites = ({ days }: TopicDays): boolean => days.some(([, unwritableMs]) => unwritableMs > 0)
 
 /** Calls `compute` once for each key, so that what was shared before a change is shared after it. */
 export function shared<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {

@@ -194,6 +194,8 @@ function costText(failover: Failover, mayLast: boolean): string {
   if (isUnconfirmedFailover(failover)) return `${unconfirmedText(failover)}, so no impact is counted`
   const { cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 } = failover
   const { unwritable, unwritableMs, groups } = cost
+  if (unwritableMs === 0 && failover.members.some(({ confirmation }) => confirmation === 'unwitnessed'))
+    return 'The impact is not known yet: no server that could confirm the failure responds'
   const earlier =
     earlierImpactMs > 0 ? `; ${durationText(Math.round(earlierImpactMs / 1_000))} of it before this failure` : ''
   const affectedFor = mayLast ? 'have been affected for at least ' : `were affected for ${boundOf(failover)}`

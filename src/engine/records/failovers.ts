@@ -130,6 +130,8 @@ export interface Failover {
   /** The time that group or transaction coordinators spent loading. Absent if no coordinator was seen loading. */
   readonly coordinatorLoadMs?: number | undefined
   readonly cost: FailoverCost
+  /** The part of `cost` whose periods the record of downtime lacks: it has dropped them, or an earlier release saw them. */
+  readonly unrecordedCost?: FailoverCost | undefined
   /** The part of `cost.unwritableMs` that lies before the failure, as when a stalling broker is killed. */
   readonly earlierImpactMs?: number | undefined
   /** The exporter restarted or got no metadata during the failover, so the totals lack that time. */
@@ -166,10 +168,7 @@ export interface FailoverDataLoss {
   readonly topics: readonly { readonly topic: string; readonly records: number }[]
 }
 
-/**
- * The impact of a failover on clients: the ledger's periods that overlap the failover, if it may have caused them. If
- * several failovers may have, the impact is attributed to the newest.
- */
+/** The impact of a failover on clients. See tracking/failovers/costs.ts. */
 export interface FailoverCost {
   /**
    * The peak number of partitions that accepted no writes with acks=all. `unwritableMs` is the total time during which

@@ -113,6 +113,11 @@ export interface Incident extends Span, Story {
   /** User topics first, the longest outage first. */
   readonly topics: readonly TopicImpact[]
   readonly moreTopics: number
+  /**
+   * Looks up any topic, listed or not, and returns undefined for one that was not affected. Present only if the list is
+   * cut off and the exporter still has the incident's periods.
+   */
+  readonly impactOn?: ((topic: string) => TopicImpact | undefined) | undefined
   /** The longest stall first. undefined: not known. */
   readonly groups: readonly GroupImpact[] | undefined
   readonly moreGroups: number
@@ -153,6 +158,8 @@ export interface OfflinePartitions {
   readonly ids: readonly number[]
   /** `ids` has only the lowest ones. */
   readonly hasMore: boolean
+  /** The partitions that were offline far longer than the others, and for how long. */
+  readonly longest?: { readonly ids: readonly number[]; readonly ms: number } | undefined
 }
 
 export interface TopicImpact {

@@ -9,6 +9,7 @@ import type {
   Event,
   CitedLine,
   Incident,
+  OfflinePartitions,
   Span,
   UndeliveredReason,
 } from '../../model/records/incident.ts'
@@ -93,7 +94,12 @@ export interface TopicImpactJson extends WithEvidence {
   readonly unreadableSeconds: number
   readonly partitions: number
   /** Present if partitions were offline, and it is known which. */
-  readonly offline?: { readonly ids: readonly number[]; readonly hasMore: boolean }
+  readonly offline?: {
+    readonly ids: readonly number[]
+    readonly hasMore: boolean
+    /** The partitions that were offline far longer than the others. */
+    readonly longest?: { readonly ids: readonly number[]; readonly seconds: number } | undefined
+  }
 }
 
 export interface WarningJson extends Pick<AlertEventJson, 'at' | 'name' | 'subject'> {
@@ -181,7 +187,7 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
       unwritableSeconds: seconds(topic.unwritableMs),
       unreadableSeconds: seconds(topic.unreadableMs),
       partitions: topic.partitions,
-      ...(topic.offline && { offline: topic.offline }),
+      ...(topic.offline && { offline: offlineJson(topic.offline) }),
       ...evidenceJson(topic.evidence),
     })),
     moreTopics: incident.moreTopics,
@@ -242,4 +248,8 @@ const eventJson = ({ at, text, evidence, isBrief }: Event): EventJson => ({
 
 function evidenceJson(evidence: readonly CitedLine[] = []): WithEvidence {
   return evidence.length === 0 ? {} : { evidence: evidence.map(({ file, line, text }) => ({ file, line, text })) }
+}
+
+function offlineJson({ ids, hasMore, longest }: OfflinePartitions) {
+  return { ids, hasMore, ...(longest && { longest: { ids: longest.ids, seconds: seconds(longest.ms) } }) }
 }

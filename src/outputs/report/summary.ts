@@ -146,19 +146,22 @@ function wholeLengthText(incident: Incident, now: number): string {
 }
 
 /**
- * How long a server was down. Unobserved time is left out of this lower bound, because the server may have been
- * running.
+ * How long a server was down. A gap in observation is stated apart, because the server may have been running, unless
+ * the impact was counted through it.
  */
 export function downtimeOf(server: ServerEpisode, incident: Incident, now: number): string {
   const { from, until = isOngoing(incident) ? now : undefined } = server
   if (until === undefined || incident.origin !== 'exporter' || server.cause === 'unconfirmed')
     return lengthText(server, incident, now)
   const ms = seenMs(from, until, incident)
+  const isBridged = ({ from: start, until: end = now }: Span): boolean =>
+    incident.impactPeriods.some((period) => period.from < start && (period.until ?? now) > end)
   const unseenMs = incident.gaps
+    .filter((gap) => !isBridged(gap))
     .map((gap) => Math.min(gap.until ?? now, from + ms) - Math.max(gap.from, from))
     .reduce((sum, gapMs) => sum + (gapMs >= minRestartMs ? gapMs : 0), 0)
   if (unseenMs === 0) return lengthText(server, incident, now)
-  return `${seenText(ms - unseenMs, incident)}${server.until === undefined ? ' so far' : ''}`
+  return `${seenText(ms - unseenMs, incident)}${server.until === undefined ? ' so far' : ''}, plus ${elapsedText(unseenMs)} not observed`
 }
 
 /** `2026-12-26 03:12:04 to 03:17:40 UTC`. */

@@ -46,7 +46,13 @@ export const faultsTable = ({ from, causes }: Incident, zone: TimeZone): AmountT
 
 function offlineText(offline: TopicImpact['offline']): readonly string[] {
   if (offline === undefined) return []
-  const { ids, hasMore } = offline
+  const { ids, hasMore, longest } = offline
+  if (longest !== undefined) {
+    const which = `${longest.ids.length === 1 ? 'partition' : 'partitions'} ${ranges(longest.ids, Infinity)}`
+    const others = ids.filter((id) => !longest.ids.includes(id))
+    const rest = others.length === 0 ? 'others' : `${ranges(others, Infinity)}${hasMore ? ' and more' : ''}`
+    return [`offline: ${which} for ${measured(longest.ms)}, and ${rest} for less time`]
+  }
   // The duration beside the list is the topic's, so it is known to be a partition's only if there is just one.
   const lead = ids.length === 1 ? 'offline: partition' : 'offline for all or part of that time: partitions'
   return [`${lead} ${ranges(ids, Infinity)}${hasMore ? ' and more' : ''}`]

@@ -13,10 +13,10 @@ export interface TopicIncident {
 
 export function incidentsOfTopic(incidents: readonly Incident[], name: string): readonly TopicIncident[] {
   return incidents.flatMap((incident) => {
-    const impact = incident.topics.find(({ topic }) => topic === name)
+    const impact = incident.topics.find(({ topic }) => topic === name) ?? incident.impactOn?.(name)
     const hasLostRecords = incident.dataLoss.topics.some(({ topic }) => topic === name)
     const isCertain = impact !== undefined || hasLostRecords
-    const isPossible = incident.moreTopics > 0 || isImpactUnknown(incident)
+    const isPossible = (incident.moreTopics > 0 && incident.impactOn === undefined) || isImpactUnknown(incident)
     return isCertain || isPossible ? [{ incident, impact, hasLostRecords, isCertain }] : []
   })
 }

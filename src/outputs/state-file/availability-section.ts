@@ -31,7 +31,9 @@ const calendarRow = z.object({
   observedMs: amount,
   days: calendarDays,
   moreDays: calendarDays.default([]),
+  /** Up to release 2.0.0: what the unconfirmed downtime in the days was presumed to be. */
   doubt: z.enum(['probable', 'improbable']).optional(),
+  postedUntil: amount.optional(),
   detailedSince: amount.optional(),
   hidTopicsAt: amount.optional(),
   cluster: savedDays.optional(),
@@ -39,7 +41,12 @@ const calendarRow = z.object({
 
 const topicRows = arrayOf(savedDays.extend({ names: arrayOf(z.string()), isInternal: z.boolean() }))
 
-const dayText = (amounts: readonly number[]): string => amounts.join(',').replace(/(?:,0)+$/, '')
+/** The fourth number is the unconfirmed downtime, which only releases up to 2.0.0 have in their days. */
+const dayText = (amounts: readonly number[]): string =>
+  amounts
+    .toSpliced(3, 0, 0)
+    .join(',')
+    .replace(/(?:,0)+$/, '')
 
 const savedDaysOf = ({ appearedAt, days }: TopicDays) => ({ appearedAt, days: days.map(dayText).join(' ') })
 
@@ -54,14 +61,15 @@ function* rowsOf({ calendar, cluster, topics }: SavedAvailability): Generator<ob
 }
 
 function savedOf(first: z.infer<typeof calendarRow>, rows: z.infer<typeof topicRows>): SavedAvailability {
-  const { since, now, wall, observedMs, doubt, hidTopicsAt, detailedSince = wall } = first
+  const { since, now, wall, observedMs, doubt, hidTopicsAt, detailedSince = wall, postedUntil = wall } = first
   const shiftDays = Math.round((wall - now) / dayMs)
   const dateOf = (day: number): number => Math.max(0, day + shiftDays)
   const parseDay = shared((text: string): TopicDay => {
     const [day = 0, unwritable = 0, unobserved = 0, doubted = 0, maintenance = 0, current = 0] = text
       .split(',')
       .map(Number)
-    return [dateOf(day), unwritable, unobserved, doubted, maintenance, current]
+    const [real, unreal] = doubt === 'probable' ? [doubted, 0] : [0, doubted]
+    return [dateOf(day), unwritable + real, unobserved + unreal, maintenance, current + real]
   })
   const daysOf = ({ days, moreDays = '' }: z.infer<typeof savedDays>): TopicDays['days'] => {
     const entries = (`${moreDays} ${days}`.match(/\S+/g) ?? []).map(parseDay)
@@ -79,7 +87,7 @@ function savedOf(first: z.infer<typeof calendarRow>, rows: z.infer<typeof topicR
       observedMs,
       days,
       hidTopicsAt,
-      doubt,
+      postedUntil,
     },
     cluster: { appearedAt: cluster.appearedAt, isInternal: false, days: daysOf(cluster) },
     topics: rows.map((row) => {

@@ -1,6 +1,4 @@
-/**
- * The state file's section for failovers.
- */
+/** The state file's section for failovers, and for the record of downtime from which their costs come. */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { Section } from './file.ts'
@@ -16,9 +14,18 @@ import {
 import { failureRunsOf } from '../../engine/questions/servers/unstable.ts'
 import { failuresOf, type FailureRun } from '../../engine/subjects/episodes/failure-runs.ts'
 import { lifecycleKey } from '../../engine/subjects/server-lifecycle/lifecycle.ts'
+import { noDowntime } from '../../engine/tracking/downtime/downtime.ts'
+import { downtimeOf, downtimeRows } from './downtime-part.ts'
+import { isObject } from './unknown-fields.ts'
 import { savedMember } from './failed-server.ts'
 import { amount, objectOf, savedTime as time } from '../../model/helpers/schemas.ts'
 
+const cost = objectOf<FailoverCost>({
+  unwritable: z.number(),
+  unwritableMs: z.number(),
+  unwrittenRecords: z.number(),
+  groups: arrayOf(z.string()),
+})
 const record = objectOf<Failover>({
   from: time,
   until: time.optional(),
@@ -27,12 +34,8 @@ const record = objectOf<Failover>({
   controllerElectedAt: time.optional(),
   quorumLostMs: z.number(),
   coordinatorLoadMs: z.number().optional(),
-  cost: objectOf<FailoverCost>({
-    unwritable: z.number(),
-    unwritableMs: z.number(),
-    unwrittenRecords: z.number(),
-    groups: arrayOf(z.string()),
-  }),
+  cost,
+  unrecordedCost: cost.optional(),
   earlierImpactMs: amount.optional(),
   hasGap: z.boolean().optional(),
   isConfirmed: z.boolean().optional(),
@@ -83,7 +86,10 @@ export function failoverSection(store: Store): Section {
       // constantly.
       const steps = records.map(({ from, until, members }) => ({ from, until, members }))
       return {
-        parts: { failovers: { records, served: [...seen], ...(runs.length > 0 && { runs }) } },
+        parts: {
+          failovers: { records, served: [...seen], ...(runs.length > 0 && { runs }) },
+          downtime: downtimeRows(store.state.downtime),
+        },
         changes: [JSON.stringify([steps, counts]), seen],
       }
     },
@@ -91,8 +97,16 @@ export function failoverSection(store: Store): Section {
       const { records, served, runs = [] } = failovers.parse(found['failovers'] ?? { records: [], served: [] })
       // Skip a record that does not parse. A later release may have written a cause that this one cannot describe.
       const known = records.flatMap((row) => record.safeParse(row).data ?? [])
-      const resumed = known.map((each) => (each.until === undefined ? { ...each, hasGap: true } : each))
-      store.restoreFailovers({ records: resumed, seen: new Set(served) })
+      // A release that does not know the part copies it unchanged, so that it no longer matches the rest of the file.
+      const isOutdated = isObject(found['keptSince']) && 'downtime' in found['keptSince']
+      const downtime = isOutdated ? undefined : downtimeOf(found['downtime'])
+      const resumed = known.map((each) => ({
+        ...each,
+        ...(each.until === undefined && { hasGap: true }),
+        ...(downtime === undefined && { unrecordedCost: each.cost }),
+      }))
+      const keptFrom = found['failovers'] === undefined ? 0 : writtenAt
+      store.restoreFailovers({ records: resumed, seen: new Set(served) }, downtime ?? { ...noDowntime, keptFrom })
       const monoOf = monoAfterRestart(writtenAt, store.state.at)
       const keyOf = ({ broker }: FailureRun): string => lifecycleKey({ kind: 'broker', id: String(broker) })
       store.restoreEpisodes('failures', new Map(runs.map((each) => [keyOf(each), failuresOf(each, monoOf)])))

@@ -5,55 +5,38 @@
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import { recordsOfFailovers } from '../../answers/incidents/from-failovers.ts'
-import {
-  undeliveredReasons,
-  type AlertEvent,
-  type Event,
-  type GroupImpact,
-  type OfflinePartitions,
-  type TimelineRow,
-  type TopicImpact,
-  type Warning,
-} from '../../model/records/incident.ts'
-import type { SavedDurations, SavedImpact, Total } from '../../answers/incidents/client-impact.ts'
-import type { DraftFacts, SavedDraft } from '../../answers/incidents/draft.ts'
+import { undeliveredReasons, type AlertEvent, type TimelineRow, type Warning } from '../../model/records/incident.ts'
+import type { DraftFacts, Observations, SavedDraft } from '../../answers/incidents/draft.ts'
 import { degradedLabels } from '../../answers/incidents/failure-text.ts'
 import { completed } from '../../answers/incidents/older-records.ts'
 import { originKinds } from '../../answers/incidents/origins.ts'
 import {
   dataLossCheckObstacles,
-  worstStates,
   type Advice,
   type DataLossRecord,
   type DegradedPeriod,
   type FaultPeriod,
-  type ImpactRecord,
   type IncidentRecord,
-  type ImpactRun,
   type TestPeriod,
 } from '../../answers/incidents/record.ts'
-import { type IncidentRecorder, type SavedProgress } from '../../answers/incidents/recorder.ts'
+import type { SavedProgress } from '../../answers/incidents/progress.ts'
+import type { IncidentRecorder } from '../../answers/incidents/recorder.ts'
 import { maxIncidentRecords } from '../../model/records/incident-ids.ts'
 import type { StoredRow } from '../../answers/incidents/timeline.ts'
 import type { Section } from './file.ts'
+import { event, impact, period, run, span, type WithoutEvidence } from './impact-schemas.ts'
+import { draftOf, olderDraft } from './older-draft.ts'
 import { savedFailure } from './failed-server.ts'
 import type { Store } from '../../engine/store.ts'
 import { amount, objectOf, savedTime as time } from '../../model/helpers/schemas.ts'
 
-/** The running totals are saved this often, which bounds the gap that a crash of the exporter leaves in an incident. */
+/** An open incident and its downtime are saved this often, which bounds the gap that a crash of the exporter leaves in an incident. */
 const impactWriteIntervalMs = 5_000
 const openWriteIntervalMs = 30_000
 
 const keyOf = <Key extends string>(table: Readonly<Record<Key, unknown>>) => z.enum(Object.keys(table) as Key[])
 
-/** Only `analyze` has log lines as evidence, and it saves no state. */
-type WithoutEvidence<T> = Omit<T, 'evidence'>
-
 const id = z.string().regex(/^[\d-]{1,32}$/)
-const span = { from: time, until: time }
-const period = z.object(span)
-const event = objectOf<WithoutEvidence<Event>>({ at: time, text: z.string(), isBrief: z.boolean().optional() })
-const run = objectOf<ImpactRun>({ ...span, severity: z.enum(worstStates), min: amount, max: amount })
 const dataLossCheck = z.enum([...dataLossCheckObstacles, 'passed'])
 
 const fault = objectOf<FaultPeriod>({
@@ -68,16 +51,6 @@ const fault = objectOf<FaultPeriod>({
  * Skips invalid faults. A later release may know more kinds, and one unknown kind must not invalidate the whole record.
  */
 const faults = arrayOf(z.unknown()).transform((rows) => rows.flatMap((row) => fault.safeParse(row).data ?? []))
-
-const impactPeriods = {
-  span: period.optional(),
-  periods: arrayOf(period).optional(),
-  unlistedMs: amount.optional(),
-  stretches: arrayOf(run).optional(),
-  allUnwritableMs: amount.optional(),
-}
-
-const offline = objectOf<OfflinePartitions>({ ids: arrayOf(amount), hasMore: z.boolean() }).optional()
 
 const warnings = arrayOf(
   objectOf<Warning>({
@@ -146,89 +119,49 @@ const record = objectOf<IncidentRecord>({
   aliases: arrayOf(id),
   until: time,
   seenUntil: time.optional(),
-  impact: objectOf<ImpactRecord>({
-    ...impactPeriods,
-    topics: arrayOf(
-      objectOf<WithoutEvidence<TopicImpact>>({
-        topic: z.string(),
-        isInternal: z.boolean(),
-        from: time.optional(),
-        unwritableMs: amount,
-        unreadableMs: amount,
-        partitions: amount,
-        offline,
-      }),
-    ),
-    moreTopics: amount,
-    groups: arrayOf(objectOf<GroupImpact>({ group: z.string(), stalledMs: amount })).optional(),
-    moreGroups: amount,
-    lackedOffsetsReplica: z.literal(true).optional(),
-    runs: arrayOf(run),
-    events: arrayOf(event),
-  }),
+  impact,
   isDisruptive: z.boolean(),
   lanes: arrayOf(objectOf<TimelineRow>({ ...timelineRow, segments: arrayOf(segment) })),
 })
 
-const durations = objectOf<SavedDurations>({
-  totals: arrayOf(
-    objectOf<Total>({
-      name: z.string(),
-      ms: amount,
-      partitions: amount,
-      isInternal: z.boolean(),
-      from: time.optional(),
-      until: time,
-      offline,
-    }),
-  ),
-  count: amount,
-})
-
-const impact = objectOf<SavedImpact>({
-  ...impactPeriods,
-  unwritable: durations,
-  unreadable: durations,
-  groups: durations,
-  areGroupsKnown: z.boolean(),
-  mayHaveMissedGroups: z.boolean().optional(),
-  lackedOffsetsReplica: z.literal(true).optional(),
-  latestRuns: arrayOf(run),
-  longestRuns: arrayOf(run),
-  events: arrayOf(event),
-  lostQuorums: arrayOf(z.enum(['zookeeper', 'kraft'])).optional(),
+const facts = objectOf<DraftFacts>({
+  ...common,
+  until: time.optional(),
+  lossCheck: dataLossCheck,
+  wasOverdue: z.boolean(),
+  changedAt: time,
+  crashLoopFrom: time.optional(),
+  isListed: z.boolean(),
 })
 
 const draft = objectOf<SavedDraft>({
-  facts: objectOf<DraftFacts>({
-    ...common,
-    until: time.optional(),
-    lossCheck: dataLossCheck,
-    wasOverdue: z.boolean(),
-    changedAt: time,
-    crashLoopFrom: time.optional(),
-    fingerprint: z.number().optional(),
-    isListed: z.boolean(),
+  facts,
+  observed: objectOf<Observations>({
+    runs: arrayOf(run),
+    events: arrayOf(event),
+    lostQuorums: arrayOf(z.enum(['zookeeper', 'kraft'])),
+    areGroupsKnown: z.boolean().optional(),
+    mayHaveMissedGroups: z.boolean().optional(),
+    lackedOffsetsReplica: z.literal(true).optional(),
   }),
-  impact,
-  doubt: objectOf<NonNullable<SavedDraft['doubt']>>({
-    from: time,
-    isProbable: z.boolean(),
-    impactBefore: impact,
-  }).optional(),
+  unrecorded: z.object({ until: time, impact }).optional(),
 })
 
-const progress = objectOf<SavedProgress>({
-  recordedSince: time,
-  sampledAt: time,
-  knownAt: time.optional(),
-  draft: draft.optional(),
-  warnings,
-  lanes: arrayOf(objectOf<StoredRow>({ ...timelineRow, segments: arrayOf(segment.extend({ phase: z.string() })) })),
-})
+const progressAt = (writtenAt: number) =>
+  objectOf<SavedProgress>({
+    recordedSince: time,
+    sampledAt: time,
+    knownAt: time.optional(),
+    draft: draft
+      .or(olderDraft.extend({ facts }).transform((older) => draftOf(older.facts, older, writtenAt)))
+      .optional(),
+    intervals: arrayOf(period.extend({ id })).optional(),
+    warnings,
+    lanes: arrayOf(objectOf<StoredRow>({ ...timelineRow, segments: arrayOf(segment.extend({ phase: z.string() })) })),
+  })
 
 /**
- * Builds the section for incidents. It must come after the section for failovers: if a file has no incidents, they are
+ * Builds the section for incidents. It must come after the section for failovers, which restores the downtime. If a file has no incidents, they are
  * built from its failover records.
  */
 export function incidentSection(recorder: IncidentRecorder, store: Store): Section {
@@ -248,14 +181,15 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
         changes: [recorder.finished, beat, until, isListed, losses?.length, advice, alerts, dataLoss, check],
       }
     },
-    read({ incidents, incidentProgress }) {
+    read({ incidents, incidentProgress }, writtenAt) {
       const rows: readonly unknown[] = Array.isArray(incidents)
         ? incidents.slice(-maxIncidentRecords)
         : recordsOfFailovers(store.state.failovers.records)
       const saved: unknown = Array.isArray(incidentProgress) ? incidentProgress[0] : undefined
       recorder.restore(
         rows.flatMap((row) => record.safeParse(row).data ?? []).map(completed),
-        progress.safeParse(saved).data,
+        progressAt(writtenAt).safeParse(saved).data,
+        store.state.downtime,
       )
     },
   }

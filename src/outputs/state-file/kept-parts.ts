@@ -33,6 +33,7 @@ const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
   ['episodes', 'nothing'],
   ['interruptions', 'nothing'],
   ['freeSpace', 'nothing'],
+  ['downtime', 'nothing'],
   ['failovers', 'records'],
   ['truncations', 'fields'],
   ['uncleanElections', 'fields'],

@@ -1,9 +1,8 @@
 /** The parts of a report agree with each other, and claim nothing about what was not seen. */
 import { expect, it } from 'vitest'
-import { ClientImpact } from '../../../src/answers/incidents/client-impact.ts'
+import { IncidentRecorder } from '../../../src/answers/incidents/recorder.ts'
 import { sampleOf } from '../../../src/answers/incidents/sample.ts'
 import { incidentMarkdown } from '../../../src/outputs/report/markdown.ts'
-import { nothingAffected } from '../../../src/engine/tracking/ledger/account.ts'
 import { dead, ensemble, follows, leads } from '../../../testbed/scenes/coordinators.ts'
 import { WatchedCluster, watchedCluster } from './watched-cluster.ts'
 
@@ -24,22 +23,28 @@ it('reports an election once, and does not credit the recovery to a broker that 
   expect(report).toContain('The impact ended when broker 1 was running again.')
 })
 
+it('gives a server and the impact the same duration across a gap that is counted', () => {
+  const report = reportOf(watchedCluster().stop(1).stop(2).pass(10).pause(30).pass(10).start(1, 2).pass(6))
+  expect(report).toMatch(/\| writes \|.* \| 54 s \|/)
+  expect(report).toMatch(/\| broker 1 \| stopped cleanly \|.* \| 54 s \|/)
+})
+
 it('does not count a server as down while nothing was observed', () => {
   const report = reportOf(watchedCluster().stop(1).pass(5).pause(100).kill(2).pass(10).start(1, 2).pass(6))
-  expect(report).toMatch(/\| broker 1 \| stopped cleanly \|.* \| 1\d s \|/)
+  expect(report).toMatch(/\| broker 1 \| stopped cleanly \|.* \| 1\d s, plus 101 s not observed \|/)
   expect(report).toContain('are lower bounds')
   expect(report).toContain('Broker 1 was found down (it may have run in the meantime)')
   expect(report).toContain('without observation, broker 2 was found down')
 })
 
-it('leaves stalled groups unknown if they could not be read while their offsets partition took no writes', () => {
-  const sample = sampleOf(watchedCluster().kill(3).pass(5).store.state, [])
-  const dating = { from: 0, lastGap: undefined, hasClusterChanged: false }
-  const impact = new ClientImpact()
-  impact.observe({ ...sample, groups: nothingAffected }, dating)
-  expect(impact.record().groups).toEqual([])
-  impact.observe({ ...sample, groups: undefined }, dating)
-  expect(new ClientImpact(impact.save()).record().groups).toBeUndefined()
+it.each([
+  ['no group as stalled if the groups were known throughout', [], []],
+  ['stalled groups as unknown if they could not be read while their offsets took no writes', undefined, undefined],
+])('reports %s', (_, blocked, groups) => {
+  const { state } = watchedCluster().kill(3).pass(8).store
+  const recorder = new IncidentRecorder()
+  for (const each of [[], blocked]) recorder.observe({ ...state, ledger: { ...state.ledger, blocked: each } }, state)
+  expect(recorder.incidents().map((incident) => incident.groups)).toEqual([groups])
 })
 
 it('counts a quorum as lost while its state is unknown, until it is seen to work again', () => {
@@ -50,7 +55,7 @@ it('counts a quorum as lost while its state is unknown, until it is seen to work
   const quorums = new Map(
     [...state.judgement.quorums].map(([kind, verdict]) => [kind, { ...verdict, available: undefined }]),
   )
-  expect(sampleOf({ ...state, judgement: { ...state.judgement, quorums } }, []).counts.quorum_lost).toBe(1)
+  expect(sampleOf({ ...state, judgement: { ...state.judgement, quorums } }).counts.quorum_lost).toBe(1)
 })
 
 it("leaves the canary's topic out of the client impact of a broker failure", () => {

@@ -277,7 +277,7 @@ describe('the state file', () => {
     )
     const watch = new AvailabilityWatch('2027-01-05T12:00Z').lists(['a']).restart(0, split)
     const figures = { days: `${today - 35},7000 ${today - 2},5000,0,0,2000` }
-    expect(JSON.parse(watch.saved)).toEqual(JSON.parse(fileWith({ days }, figures)))
+    expect(JSON.parse(watch.saved)).toEqual(JSON.parse(fileWith({ days, postedUntil: wall }, figures)))
     expect(watch.report('from=2026-11-28&maintenance=excluded')?.topics).toMatchObject([{ unwritableMs: 10_000 }])
   })
 })

@@ -15,6 +15,7 @@ import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { divergedLogs, twoReplicas } from '../../support/replicated-log.ts'
 import { withoutDiskDeadlines } from '../../support/slow-disk.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
+import { crash as crashOf, recordOf, span } from './records.ts'
 import { WatchedCluster, watchedCluster } from './watched-cluster.ts'
 
 withoutDiskDeadlines()
@@ -247,6 +248,35 @@ describe('what is one incident', () => {
     const earlier = { ...record, until, losses: [], degraded: [hasRecovered ? { ...period, until } : period] }
     const current = { ...record, from: until, until: undefined, losses: [], degraded: [{ ...period, from: until }] }
     expect(continuedRecords([earlier], current)).toHaveLength(count)
+  })
+
+  it.each([
+    ['continues an outage in which the same broker exited without a known cause', true, 1],
+    ['does not continue such an exit if clients did not notice, because it may have been planned', false, 0],
+  ])('%s', (_, isDisruptive, count) => {
+    const exitAt = (at: number) => ({
+      ...recordOf([], {
+        losses: [crashOf(2, at, at + 30, { cause: 'unknown', reason: 'too_many_files' })],
+        isDisruptive,
+      }),
+      ...span(at, at + 40),
+    })
+    expect(continuedRecords([exitAt(0)], exitAt(116))).toHaveLength(count)
+  })
+
+  it('does not call a server removed that is in the cluster again', () => {
+    const cluster = watchedCluster().kill(1).pass(20)
+    const pass = (...servers: readonly EnsembleServer[]) => {
+      for (let i = 0; i < 6; i++) cluster.pass(1).store.receives('zookeeper', ensemble(...servers))
+      return cluster.log.recorder.current?.losses.find(({ kind }) => kind === 'zookeeper')
+    }
+    pass(leads(2), follows(), follows())
+    pass(leads(1), follows(), dead())
+    expect(pass(leads(1), follows())).toMatchObject({ isRemoved: true })
+    expect(pass(leads(2), follows(), follows())).toMatchObject({
+      isRemoved: undefined,
+      backAt: expect.any(Number) as unknown,
+    })
   })
 
   it('includes a degraded broker', () => {

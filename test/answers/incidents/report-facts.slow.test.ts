@@ -13,7 +13,7 @@ import { configOf, SteppedExporter } from '../../../testbed/exporter/stepped-exp
 import { played } from '../../../testbed/scenes/page-scenes.ts'
 import { startedAt, TestStore } from '../../../testbed/scenes/state.ts'
 import { find } from '../../outputs/alerts/watched.ts'
-import { fault, noWrites, told } from './records.ts'
+import { crash, fault, noWrites, told } from './records.ts'
 import { watchedCluster } from './watched-cluster.ts'
 
 function onlyOne(incidents: readonly Incident[]): Incident {
@@ -123,6 +123,19 @@ describe('a throttle', () => {
   })
 })
 
+describe('the figures of an unstable server', () => {
+  const notes = [3, 5].map(
+    (times) => `At the last count, broker 2 was unresponsive ${times} times in 2 min, for 40 s in all.`,
+  )
+
+  it.each([
+    ['are those of its failures, if the report lists them', [crash(2, 0, 20), crash(2, 60, 80)], []],
+    ['are those of the last count otherwise', [crash(1, 0, 20), crash(1, 60, 80)], notes.slice(1)],
+  ])('%s', (_, losses, expected) => {
+    expect(told([], { losses, notes }).notes).toEqual(expected)
+  })
+})
+
 describe('offline partitions', () => {
   it('are named, and the time in which no topic took writes is stated, also after a restart', async () => {
     const cluster = watchedCluster().kill(1).pass(30).kill(2).pass(10)
@@ -159,7 +172,10 @@ describe('offline partitions', () => {
     ['that all fail over add no event', [2, 3], []],
   ])('%s', (_, killed, expected) => {
     const deps = played((cluster) => cluster.kill(...killed).run(60), { brokers: 6, topics: { orders: 6 } }, 10)
-    const { events, topics } = onlyOne(deps.incidents())
+    const incident = onlyOne(deps.incidents())
+    const { events, topics } = incident
+    const row = 'orders (offline: partition 1 for 58 s, and 2-3 for less time)'
+    expect(markdownOf(incident).includes(row)).toBe(expected.length > 0)
     expect(topics[0]?.offline?.ids).toHaveLength(killed.length)
     expect(events.flatMap(({ text }) => /In orders.*?\./.exec(text)?.[0] ?? [])).toEqual(expected)
   })

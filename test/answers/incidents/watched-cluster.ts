@@ -10,6 +10,7 @@ import type { Configs } from '../../../src/model/facts/configs.ts'
 import type { Incident } from '../../../src/model/records/incident.ts'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
 import type { BrokerEnds, Layout } from '../../../src/model/facts/topology.ts'
+import { availabilitySection } from '../../../src/outputs/state-file/availability-section.ts'
 import { episodeSection } from '../../../src/outputs/state-file/episodes-section.ts'
 import { failoverSection } from '../../../src/outputs/state-file/failovers-section.ts'
 import { StateFile } from '../../../src/outputs/state-file/file.ts'
@@ -177,6 +178,7 @@ export class WatchedCluster {
       failoverSection(store),
       episodeSection(store),
       incidentSection(this.log.recorder, store),
+      availabilitySection(this.log.recorder.availability),
     ]
     return new StateFile(path, sections, { clock, clusterId: () => undefined, warn: () => undefined })
   }

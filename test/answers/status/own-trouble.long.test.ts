@@ -254,9 +254,10 @@ describe('two hosts', () => {
   })
 })
 
-it('keeps the impact of a total outage in the record for as long as nothing contradicts it', () => {
+it('calls the impact of a total outage unknown, as its incident does, while nothing confirms or contradicts it', () => {
   const probes = Object.fromEntries(all.map((id) => [id, down('timeout')]))
   const scene = new Scene().run(60, { probes, zookeeper: all.map(() => dead('timeout')), isQuorumLost: true })
-  expect(scene.status.failovers[0]?.cost.unwritableMs).toBeGreaterThan(55_000)
+  expect(scene.status.failovers[0]?.costText).toMatch(/^The impact is not known yet/)
+  expect(kinds(scene)[0]?.[0]).toBe('unconfirmed')
   expect(scene.run(10).status.failovers).toMatchObject([{ isUnconfirmed: true, cost: { unwritableMs: 0 } }])
 })

@@ -9,7 +9,6 @@ import { afterAll, expect, it } from 'vitest'
 import { StateFile } from '../../../src/outputs/state-file/file.ts'
 import { turnSection } from '../../../src/outputs/state-file/turns-section.ts'
 import { down, liveness, textOf } from '../../../testbed/scenes/facts.ts'
-import { watchedCluster } from '../../answers/incidents/watched-cluster.ts'
 import { divergedLogs } from '../../support/replicated-log.ts'
 import { Restarts } from '../../support/restarts.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
@@ -107,19 +106,4 @@ it('reads and writes a turn under its keys', async () => {
   rmSync(path)
   await file.close()
   expect(savedFile()).toEqual({ version: 1, writtenAt, turns: [turn] })
-})
-
-it('resumes an incident with an unconfirmed failure, whose file has two more keys from 2.0.0', async () => {
-  const resumed = async (moreKeys: string) => {
-    const cluster = watchedCluster().kill(3, 'timeout').pass(5)
-    await cluster.restartExporter((path) => {
-      const text = readFileSync(path, 'utf8')
-      expect(text).toContain('"impactBefore":')
-      writeFileSync(path, text.replace('"impactBefore":', `${moreKeys}$&`))
-    })
-    return cluster.log.recorder.save()
-  }
-  const saved = await resumed('"underReplicated":0,"wasAlive":false,')
-  expect(saved?.draft?.doubt).toBeDefined()
-  expect(saved).toEqual(await resumed(''))
 })

@@ -72,7 +72,9 @@ it.each(readdirSync(released))('opens the file %s whole', async (name) => {
   const { store, recorder, warnings, rewrite } = await opened(saved)
   expect(warnings).toEqual([])
   const resumed = saved.failovers.records.map((record) => ('until' in record ? record : { ...record, hasGap: true }))
-  expect(store.state.failovers.records).toEqual(resumed)
+  expect(store.state.failovers.records).toEqual(
+    resumed.map((record) => ({ ...record, unrecordedCost: Reflect.get(record, 'cost') as unknown })),
+  )
   expect(store.state.turns).toHaveLength(saved.turns?.length ?? 0)
   expect(recorder.finished.map(({ losses }) => losses[0])).toMatchObject([{ id: '1', cause: 'crash' }])
   expect(recorder.isOpen).toBe('incidentProgress' in saved)

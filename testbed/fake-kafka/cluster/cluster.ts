@@ -25,10 +25,13 @@ const unsupportedVersion = 35
 /** API versions of a cluster with consumer groups. The exporter takes OffsetFetch v9, kafka_exporter an old one. */
 const groupRanges: Readonly<Record<number, [number, number]>> = { 1: [4, 10], 9: [1, 9], 15: [0, 5], 16: [0, 5] }
 
-/** The API versions that each Kafka release offers, limited to the APIs that the fake implements. */
+/**
+ * The API versions that each Kafka release offers, limited to the APIs that the fake implements. Key 50
+ * (DescribeUserScramCredentials) is never requested: the exporter takes a broker without it for one before Kafka 2.7.
+ */
 const versionRanges: Readonly<Record<FakeClusterOptions['versions'], Readonly<Record<number, [number, number]>>>> = {
   '2.6': { 2: [0, 5], 3: [0, 9], 4: [0, 4], 18: [0, 3], 32: [0, 3], 46: [0, 0] },
-  '3.9': { 2: [0, 9], 3: [0, 12], 4: [0, 7], 18: [0, 4], 32: [0, 4], 46: [0, 0] },
+  '3.9': { 2: [0, 9], 3: [0, 12], 4: [0, 7], 18: [0, 4], 32: [0, 4], 46: [0, 0], 50: [0, 0] },
 }
 
 export interface FakeClusterOptions extends Shape, Partial<FakeGroups> {

@@ -2,7 +2,12 @@
 import { bounds } from '../bounds.ts'
 import { failedStartsHappened, reportsNameTheFaults } from './causes.ts'
 import { consumersAreJudgedRight } from './consumers.ts'
-import { countersAgreeWithIncidents, failoversAgreeWithIncidents, incidentsAgreeWithClient } from './durations.ts'
+import {
+  allFiguresAgree,
+  countersAgreeWithIncidents,
+  failoversAgreeWithIncidents,
+  incidentsAgreeWithClient,
+} from './durations.ts'
 import { reportsInventNoEnding } from './ending.ts'
 import { deadBrokerIsShown, fewHandlersAreHeld, slowBrokerIsRead, valuesReturnAfterRepair } from './gate.ts'
 import {
@@ -66,6 +71,7 @@ export const invariants: readonly Invariant[] = [
   { number: 5, check: stepsBlameOnlyWhatFailed, isCheap: true, graceMs: bounds.togetherMs },
   { number: 6, check: countersAgreeWithIncidents, sight: 'dates' },
   { number: 6, check: failoversAgreeWithIncidents, sight: 'dates' },
+  { number: 6, check: allFiguresAgree, sight: 'allows' },
   { number: 6, check: incidentsAgreeWithClient, sight: 'needs' },
   { number: 7, check: reloadTakesEffect, isCheap: true, graceMs: bounds.recoveryMs },
   { number: 8, check: noAlertWithoutCause, graceMs: bounds.alertTickMs },

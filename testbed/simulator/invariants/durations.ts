@@ -1,4 +1,4 @@
-/** Invariant 6: the counters, the failovers and the incidents give one duration, and it is the client's. */
+/** Invariant 6: the counters, the failovers, the incidents and availability give one duration, and it is the client's. */
 import type { Incident } from '../../../src/model/records/incident.ts'
 import { union, without } from '../../nights/oracle/periods.ts'
 import type { Injection } from '../../story/truth.ts'
@@ -80,7 +80,7 @@ export function* failoversAgreeWithIncidents({ truth, outputs }: Moment): Iterab
   const from = storyTimeOf(Date.parse(failover.from))
   const until = failover.until === undefined ? Infinity : storyTimeOf(Date.parse(failover.until))
   if (![...truth.outages.values()].flat().every((outage) => outage.from <= until && outage.until >= from)) return
-  // Decision 0031: time counts only if the record's server has a replica of the partition.
+  // Decision 0036: time counts only if the record's server has a replica of the partition.
   const isUnrelated = ({ topic, replicas }: Partition): boolean =>
     !failover.members.some(({ kind, id }) => kind === 'broker' && replicas.includes(Number(id))) &&
     truth.outages.has(topic)
@@ -91,13 +91,41 @@ export function* failoversAgreeWithIncidents({ truth, outputs }: Moment): Iterab
     0,
     ...incident.topics.flatMap((t) => (t.isInternal ? [] : t.unwritableMs - otherFaultsMs(truth, t.topic))),
   )
-  // An incident bridges a short restart of the exporter, while a failover counts only what was observed.
-  const unwatchedMs = sum(incident.gaps.map((gap) => (gap.until ?? gap.from) - gap.from + bounds.roundingMs))
-  if (
-    unwritableMs < worst - bounds.roundingMs - (truth.unwatched.length > 0 ? unwatchedMs : 0) ||
-    unwritableMs > sum(byTopic) + bounds.roundingMs
-  )
+  if (unwritableMs < worst - bounds.roundingMs || unwritableMs > sum(byTopic) + bounds.roundingMs)
     yield ['the failover and the incident differ', `${seconds(unwritableMs)} and ${byTopic.map(seconds).join(', ')}`]
+}
+
+/** The figures come from one record, so they differ only by rounding to whole ms. */
+const sameMs = 50
+/** docs/topics/availability.md: a pause that is too short for an incident counts too. */
+const maxUnlistedMs = 5_000
+
+/**
+ * At every moment, also during an outage and after a restart or a refuted failure: each topic's availability has the time
+ * of its incidents, and the failovers together cost no more than the cluster's time without writes.
+ */
+export function* allFiguresAgree({ truth, outputs: { exporter } }: Moment): Iterable<Objection> {
+  const availability = exporter.availability()
+  if (availability === undefined) return
+  const incidents = exporter.incidents()
+  const failoversMs = sum(exporter.failovers().map(({ cost }) => cost.unwritableMs))
+  const { unwritableMs: clusterMs } = availability.cluster
+  if (failoversMs > clusterMs + sameMs)
+    yield ['the failovers cost more than the cluster lost', `${seconds(failoversMs)} and ${seconds(clusterMs)}`]
+  for (const { topic, unwritableMs } of availability.topics) {
+    const reported = sum(
+      incidents.flatMap(({ topics }) => topics.flatMap((t) => (t.topic === topic ? t.unwritableMs : []))),
+    )
+    const unlistedMs = isOutageOver(truth) ? briefOutagesMs(truth, topic) : maxUnlistedMs + briefOutagesMs(truth, topic)
+    if (reported > unwritableMs + sameMs || reported < unwritableMs - unlistedMs - sameMs)
+      yield ['availability and the incidents differ', `${topic}: ${seconds(unwritableMs)} and ${seconds(reported)}`]
+  }
+}
+
+/** The most that availability can count for the outages that may be too brief for an incident. */
+function briefOutagesMs({ outages }: Truth, topic: string): number {
+  const brief = (outages.get(topic) ?? []).filter(({ from, until }) => until - from < maxUnlistedMs + bounds.durationMs)
+  return brief.length * maxUnlistedMs
 }
 
 /**

@@ -4,14 +4,14 @@
  * their metrics read it. The status page's findings and the alerts describe the present, so they read only the server's
  * `Presence` (questions/servers/reachability.ts), which is also evidence here.
  *
- * | verdict       | meaning                                            | final | impact in incidents | "not confirmed" |
+ * | verdict       | meaning                                            | final | its impact is       | "not confirmed" |
  * | ------------- | -------------------------------------------------- | ----- | ------------------- | --------------- |
  * | `confirmed`   | Kafka, a restart or a hang has shown the failure   | yes   | shown               |                 |
  * | `probable`    | Kafka may still show it                            |       | shown               |                 |
  * | `one_sided`   | only servers on the exporter's host have shown it  |       | shown               |                 |
  * | `unwitnessed` | no server that could show it responds              |       | hidden              |                 |
  * | `improbable`  | Kafka contradicts it, or should have shown it      |       | hidden              | yes             |
- * | `refuted`     | the server is back, and nothing has confirmed it   | yes   | taken back          | yes             |
+ * | `refuted`     | the server is back, and nothing has confirmed it   | yes   | left out            | yes             |
  *
  * At each judgement, the first of the rows 1 to 19 that applies gives the next verdict, unless the verdict is final.
  * Rows 20 and 21 then align the servers of one failover. "Exited" means that the server's port was closed, and that the
@@ -93,7 +93,7 @@ type Judged = Pick<FailedServer, 'confirmation'>
 
 export const isFinal = ({ confirmation }: Judged): boolean => confirmation === 'confirmed' || confirmation === 'refuted'
 
-/** Whether incidents show the failure's impact. A failure that an earlier release recorded without a verdict is real. */
+/** Whether the failure's impact is shown. A failure that an earlier release recorded without a verdict is real. */
 export function isPresumedReal({ confirmation = 'probable' }: Judged): boolean {
   return confirmation === 'confirmed' || confirmation === 'probable' || confirmation === 'one_sided'
 }

@@ -1,13 +1,12 @@
 /**
  * Keeps the failover records: which servers failed together, how long each phase took, and the impact on clients. A
  * record opens when a server goes down, and closes when all its servers are back and in sync, or decommissioned.
- * server-loss.ts follows each failed server, and confirmation.ts decides whether its failure is real.
+ * server-loss.ts follows each failed server, and confirmation.ts decides whether its failure is real. costs.ts
+ * finds the impact.
  */
 import { newEvents } from '../../../model/records/data-loss.ts'
 import { withoutLongGone } from '../../../model/facts/former-servers.ts'
 import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
-import { listOf, type IntLists } from '../../../model/helpers/int-lists.ts'
-import { memoize } from '../../../model/helpers/memoize.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import type { FactName } from '../../../model/sources.ts'
 import { eachOf, fieldsOf, fixed, time, type Shift } from '../../../model/time/time-shift.ts'
@@ -15,8 +14,7 @@ import { pendingCoordinators } from '../../subjects/groups/coordinators.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 import type { Situation } from '../../situation.ts'
-import { clusterMsOf } from '../ledger/account.ts'
-import { chronicMs, maxJudgementGapMs, passedMs, type Ledger } from '../ledger/ledger.ts'
+import { maxJudgementGapMs, passedMs, type Ledger } from '../ledger/ledger.ts'
 import {
   wasQuorumLostFirst,
   failureCausesOf,
@@ -28,6 +26,7 @@ import {
   withCauseOfProcess,
 } from './server-loss.ts'
 import { awaitsEpoch, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
+import { noCost, sumOfCosts } from './costs.ts'
 import { endBeforeVerdictOf } from './ended-hang.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
@@ -37,7 +36,6 @@ import {
   serverFailureCauses,
   type FailedServer,
   type FailoverRecords,
-  type FailoverCost,
   type Failover,
   type FailoverDataLoss,
   type AllUnresponsivePeriod,
@@ -71,20 +69,15 @@ export interface FailoverHistory extends FailoverRecords {
    * configured address may be wrong.
    */
   readonly seen: ReadonlySet<string>
-  /** How much of the ledger's time without writes has been attributed to a failover, or belongs to none. */
-  readonly attributedMs: number
 }
 
 type Moment = Situation & { readonly ledger: Ledger }
-
-const noCost: FailoverCost = { unwritable: 0, unwritableMs: 0, unwrittenRecords: 0, groups: [] }
 
 const isSameClass = (a: FailureClass, b: FailureClass): boolean => a.kind === b.kind && a.cause === b.cause
 
 export const noFailovers: FailoverHistory = {
   records: [],
   seen: new Set(),
-  attributedMs: 0,
   // The counters start at 0, because Prometheus would otherwise miss each counter's first increase.
   tallies: {
     losses: kinds.flatMap((kind) => serverFailureCauses.map((cause) => ({ kind, cause, count: 0 }))),
@@ -93,7 +86,6 @@ export const noFailovers: FailoverHistory = {
 }
 
 export const maxFailoverRecords = 50
-const maxGroups = 20
 const maxDataLossTopics = 20
 /**
  * Data loss that is detected within this time after a failover is attributed to that failover. The time is long enough
@@ -113,8 +105,7 @@ const firstQuorumVerdictMs = 60_000
 export function nextFailovers(last: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
   // Nothing is known before the first probe of the brokers.
   if (current.judgement.reachable === undefined) return last
-  const before = withTruncations(last, previous, current)
-  return withCost(withServers(before, previous, current), previous, current)
+  return withServers(withTruncations(last, previous, current), previous, current)
 }
 
 function nextSeen(before: ReadonlySet<string>, added: readonly Server[], all: readonly Server[]): ReadonlySet<string> {
@@ -135,19 +126,9 @@ function withServers(before: FailoverHistory, previous: Moment, current: Moment)
   let records = advanceRecords(before.records, servers, unwritten, previous, current)
   for (const server of failed)
     records = withFailure(records, server, previous, current, wasFoundDown(server, before, current))
-  const attributedMs = before.attributedMs - releasedMs(records.filter(isBlip), current.ledger)
   records = records.filter((record) => !isBlip(record))
   const tallies = nextTallies(before, records)
-  return { ...before, records: withoutOldest(joinRepeats(records, current)), seen, tallies, attributedMs }
-}
-
-/**
- * How much time without writes the dropped false alarms give back, to be attributed again. If writes still fail after a
- * false alarm has ended, that period has another cause.
- */
-function releasedMs(blips: readonly Failover[], { unwritable, now }: Ledger): number {
-  const heldMs = blips.reduce((sum, { cost }) => sum + cost.unwritableMs, 0)
-  return Math.min(heldMs, now - (unwritable.cluster.from ?? now))
+  return { ...before, records: withoutOldest(joinRepeats(records, current)), seen, tallies }
 }
 
 const isOpen = ({ until }: Failover): boolean => until === undefined
@@ -240,6 +221,7 @@ const shiftFailover = fieldsOf<Failover>({
   quorumLostMs: fixed,
   coordinatorLoadMs: fixed,
   cost: fixed,
+  unrecordedCost: fixed,
   earlierImpactMs: fixed,
 })
 
@@ -368,123 +350,6 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
 
 const isSettled = ({ cause, overAt }: FailedServer): boolean => cause !== 'unknown' || overAt !== undefined
 
-/** Adds the ledger's new time without writes, and its blocked groups, to the failover that may have caused them. */
-function withCost(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
-  const { records, attributedMs } = history
-  const { unwritable, groups, now } = current.ledger
-  const totalMs = clusterMsOf(unwritable, now)
-  if (totalMs === attributedMs && unwritable.count === 0 && (groups?.open.size ?? 0) === 0) return history
-  const from = unwritable.cluster.from ?? previous.ledger.unwritable.cluster.from
-  const isRecent = from !== undefined && now - from < chronicMs
-  const overlaps = ({ until = current.at.wall }: Failover): boolean =>
-    isRecent && distanceMs(until, current.at.wall) < now - from
-  const causedMs = (record: Failover): number =>
-    now - Math.min(now, causedFrom(record, current), causedFrom(record, previous))
-  const open = records.filter(isOpen)
-  const affectedBy = (causes: readonly Failover[]): number =>
-    Math.max(affectedPartitions(causes, previous), affectedPartitions(causes, current))
-  const cause =
-    open.findLast((record) => affectedBy([record]) > 0) ??
-    records.findLast((record) => overlaps(record) && causedMs(record) > 0)
-  // If no failover has affected a partition, the newest open one still gets the blocked groups, because groups also
-  // stall while their coordinator loads.
-  const owner = cause ?? open.at(-1)
-  // A stall can begin long before the broker that causes it goes down. So time that no failover explains stays
-  // unattributed while the stall lasts.
-  const keepsRest = isRecent && unwritable.count > 0
-  if (owner === undefined) return keepsRest ? history : { ...history, attributedMs: totalMs }
-  const blocked = [...(groups?.open.keys() ?? [])]
-  const hasNewGroup = owner.cost.groups.length < maxGroups && blocked.some((id) => !owner.cost.groups.includes(id))
-  const newMs = totalMs - clusterMsOf(previous.ledger.unwritable, previous.ledger.now)
-  // The moment whose open periods account for the new time. That is the previous one, unless the first period has just
-  // opened with a backdated start.
-  const accruedIn = previous.ledger.unwritable.open.size === 0 ? current : previous
-  const dueMs = totalMs - attributedMs - (isOnlyCanary(owner, accruedIn) ? newMs : 0)
-  const chargedMs =
-    cause === undefined ? 0 : Math.min(dueMs, Math.max(newMs, causedMs(owner) - owner.cost.unwritableMs))
-  const cost = {
-    ...owner.cost,
-    unwritable: Math.max(owner.cost.unwritable, affectedBy([owner, ...open])),
-    unwritableMs: Math.max(0, owner.cost.unwritableMs + chargedMs),
-    groups: hasNewGroup ? [...new Set([...owner.cost.groups, ...blocked])].slice(0, maxGroups) : owner.cost.groups,
-  }
-  const charged = withEarlierImpact({ ...owner, cost }, current.at.wall)
-  const next = records.map((record) => (record === owner ? charged : record))
-  return { ...history, records: next, attributedMs: keepsRest ? totalMs - (dueMs - chargedMs) : totalMs }
-}
-
-/**
- * Records how much of the impact lies before the failure, if the impact is longer than the failover. A difference below
- * `minOutageMs` is ignored, because the two starts differ by a poll in any failure.
- */
-function withEarlierImpact(record: Failover, now: number): Failover {
-  const earlierMs = record.cost.unwritableMs - (now - record.from)
-  const isNew = isOpen(record) && record.earlierImpactMs === undefined && earlierMs >= minOutageMs
-  return isNew ? { ...record, earlierImpactMs: earlierMs } : record
-}
-
-/**
- * The start of the oldest open period that a failover may have caused, because it cost the quorum or a replica of that
- * partition. Infinity if there is none.
- */
-function causedFrom({ members, quorumLostMs }: Failover, { ledger, judgement: { partitions } }: Moment): number {
-  const { from, cluster } = ledger.unwritable
-  if (quorumLostMs > 0) return cluster.from ?? Infinity
-  if (from === undefined || partitions === undefined || partitions.layout !== ledger.recorded?.health.layout)
-    return Infinity
-  const starts = oldestStarts(from, partitions.replicas)
-  return Math.min(...members.flatMap(({ kind, id }) => (kind === 'broker' ? (starts.get(Number(id)) ?? []) : [])))
-}
-
-/**
- * Whether only the canary's topic takes no writes during a broker's failover. That time is left out, as in incidents,
- * because the canary's partitions recover at other times than the clients'.
- */
-function isOnlyCanary({ members }: Failover, { ledger: { unwritable }, view: { canaryTopic = '' } }: Moment): boolean {
-  return unwritable.open.size === 1 && unwritable.open.has(canaryTopic) && members.some(({ kind }) => kind === 'broker')
-}
-
-/** How many of the partitions without writes these failovers may have caused. All of them, if that is not known. */
-function affectedPartitions(records: readonly Failover[], { ledger, judgement: { partitions } }: Moment): number {
-  const { from, count } = ledger.unwritable
-  if (from === undefined || partitions === undefined || partitions.layout !== ledger.recorded?.health.layout)
-    return count
-  if (records.some(({ quorumLostMs }) => quorumLostMs > 0)) return count
-  const members = records.flatMap((record) => record.members)
-  const brokers = new Set(members.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])))
-  const counts = countsByBrokers(from, partitions.replicas)
-  const key = [...brokers].join()
-  return counts.getOrInsertComputed(key, () => countWithReplicaOn(brokers, from, partitions.replicas))
-}
-
-/**
- * Caches the counts for each set of brokers until the ledger's periods change, so that most judgements visit no
- * partition.
- */
-const countsByBrokers: (from: Float64Array, replicas: IntLists) => Map<string, number> = memoize(
-  () => new Map<string, number>(),
-)
-
-function countWithReplicaOn(brokers: ReadonlySet<number>, from: Float64Array, replicas: IntLists): number {
-  return from.reduce(
-    (sum, start, row) => sum + Number(!Number.isNaN(start) && listOf(replicas, row).some((id) => brokers.has(id))),
-    0,
-  )
-}
-
-/** Broker id -> the start of the oldest open period among the partitions of which it has a replica. */
-const oldestStarts = memoize((from: Float64Array, { starts, values }: IntLists): ReadonlyMap<number, number> => {
-  const oldest = new Map<number, number>()
-  from.forEach((start, row) => {
-    if (Number.isNaN(start)) return
-    for (let i = starts[row] ?? 0; i < (starts[row + 1] ?? 0); i++) {
-      const id = values[i] ?? -1
-      if (start < (oldest.get(id) ?? Infinity)) oldest.set(id, start)
-    }
-  })
-  return oldest
-})
-
 /** The time of the first leader election since `from` in Kafka's quorum (ZooKeeper or KRaft). */
 function electedSince(
   from: number,
@@ -532,12 +397,9 @@ function joinRepeats(records: readonly Failover[], situation: Situation): readon
     // `earlierOccurrence` joins no unconfirmed failover.
     isConfirmed: true,
     dataLoss: sumOfDataLosses([first.dataLoss, last.dataLoss]),
-    cost: {
-      unwritable: Math.max(first.cost.unwritable, last.cost.unwritable),
-      unwritableMs: first.cost.unwritableMs + last.cost.unwritableMs,
-      unwrittenRecords: first.cost.unwrittenRecords + last.cost.unwrittenRecords,
-      groups: [...new Set([...first.cost.groups, ...last.cost.groups])].slice(0, maxGroups),
-    },
+    cost: sumOfCosts(first.cost, last.cost),
+    unrecordedCost:
+      (first.unrecordedCost ?? last.unrecordedCost) && sumOfCosts(first.unrecordedCost, last.unrecordedCost),
   }
   return [...records.filter((record) => record !== last && record !== first), joined]
 }

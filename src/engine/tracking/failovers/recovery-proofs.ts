@@ -2,6 +2,7 @@
 import { seemsAvailable, type QuorumKind } from '../../subjects/quorum/quorum.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import type { SourceStatus } from '../../../model/source-status.ts'
+import type { FailoverRecords } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 
 type Watched = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }
@@ -39,6 +40,16 @@ export function isHealthProven(watched: Watched): boolean {
 export function areWritesProven({ view, history }: Situation, since: number): boolean {
   const polledAt = view.offsets?.at.mono ?? -Infinity
   return polledAt >= since && history.stalls.suspectedAt < polledAt
+}
+
+/** Whether a broker has failed, and server-loss.ts has not yet found it back in sync and serving its partitions. */
+export function isRecovering(broker: number, { records }: FailoverRecords): boolean {
+  return records.some(({ members }) =>
+    members.some(
+      ({ kind, id, recoveredAt, overAt = recoveredAt }) =>
+        kind === 'broker' && id === String(broker) && overAt === undefined,
+    ),
+  )
 }
 
 /** Whether every current leader has been asked for the records that were committed under earlier leaders. */

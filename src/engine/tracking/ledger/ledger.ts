@@ -1,20 +1,18 @@
 /**
- * The ledger: every period in which partitions took no writes or no reads, and in which groups were blocked. Only this
- * file decides when such a period begins and ends. The counters, the failover records and the incidents all read their
- * durations from here.
+ * The ledger: decides when a partition stops and resumes taking writes and reads, and keeps the counters of that time,
+ * which cannot take anything back. tracking/downtime/ records its periods for all other figures.
  *
  * The ledger has a clock of its own. It follows the monotonic clock, and is paused while nothing is observed.
  */
 import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
 import { lacksCredentials } from '../../../model/facts/liveness.ts'
-import { truncate } from '../../../model/text/text.ts'
 import { mapRows, topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { leavesWithinMs } from '../failovers/departure.ts'
 import { unresponsiveSinceOf } from '../failovers/servers.ts'
 import { blockedGroups, type BlockedGroup } from '../../questions/groups/blocked.ts'
 import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
-import { clusterMsOf, recordPeriods, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
+import { recordPeriods, emptyAccount, partitionMsOf, type Account } from './account.ts'
 import { maxIsrDelayMs, nextLateIsr, type LateIsr } from './late-isr.ts'
 import { nextUnwritten, nothingUnwritten, type Unwritten } from './unwritten-records.ts'
 import { isMetadataCurrent } from '../../history.ts'
@@ -41,7 +39,7 @@ export interface Ledger {
   /** Partitions without a leader that answers. */
   readonly unavailable: Account
   /** undefined: unknown. */
-  readonly groups: (Periods & { readonly blocked: readonly BlockedGroup[] }) | undefined
+  readonly blocked: readonly BlockedGroup[] | undefined
   /** A broker was down during the open period without writes. */
   readonly hasFailedBroker: boolean
   readonly lateIsr: LateIsr | undefined
@@ -71,7 +69,7 @@ export const emptyLedger: Ledger = {
   recorded: undefined,
   unwritable: emptyAccount,
   unavailable: emptyAccount,
-  groups: undefined,
+  blocked: undefined,
   hasFailedBroker: false,
   lateIsr: undefined,
   closedMs: new Map(),
@@ -105,11 +103,6 @@ export function passedMs(last: Pick<Moment, 'at'>, now: Pick<Moment, 'at'>): num
 export function unwritableSecondsOf({ closedMs, unwritable, settledUntil }: Ledger, topic: string): number {
   const openMs = Math.max(0, settledUntil - (unwritable.open.get(topic)?.from ?? settledUntil))
   return ((closedMs.get(topic) ?? 0) + openMs) / 1_000
-}
-
-/** For how long at least one partition of the cluster has taken no writes in total. The value never decreases. */
-export function clusterUnwritableSecondsOf({ unwritable, settledUntil }: Ledger): number {
-  return clusterMsOf(unwritable, Math.max(settledUntil, unwritable.cluster.from ?? 0)) / 1_000
 }
 
 /**
@@ -178,13 +171,7 @@ function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
   const failedAgoMs = current.at.mono - Math.min(current.at.mono, ...failureTimes)
   const recorded = withPartitions(ledger, health, { failedAgoMs, last, current })
   const hasLostBroker = recorded.unwritable.count > 0 && (ledger.hasFailedBroker || down.size > 0)
-  const groupsEndedAt = [...recorded.unwritable.closed.values()].sort((a, b) => b - a)[0]
-  return withGroups(
-    { ...recorded, recorded: { health, down }, hasFailedBroker: hasLostBroker },
-    current,
-    failedAgoMs,
-    groupsEndedAt,
-  )
+  return withGroups({ ...recorded, recorded: { health, down }, hasFailedBroker: hasLostBroker }, current)
 }
 
 /**
@@ -222,11 +209,9 @@ function withPartitions(ledger: Ledger, health: PartitionHealth, { failedAgoMs, 
   const healthBefore = ledger.recorded?.health
   const common = {
     at: now,
-    wallMs: current.at.wall,
     earliest: Math.max(ledger.observedFrom, now - maxBackdatingMs),
     layout,
     rowsBefore: healthBefore && healthBefore.layout !== layout ? mapRows(healthBefore.layout, layout) : undefined,
-    canaryTopic: current.view.canaryTopic,
   }
   const backdated = (since = current.at.wall): number => now - Math.max(current.at.wall - since, failedAgoMs)
   const recoveredAt = recoveryTime(ledger, last, current)
@@ -307,24 +292,8 @@ function withoutDeletedTopics(ledger: Ledger, layout: Layout, mono: number): Led
   return { ...ledger, closedMs: remaining ?? ledger.closedMs, unlistedSince }
 }
 
-/**
- * Updates the periods of blocked groups. `endedAt`: when the last topic took writes again (Unix ms), if that has just
- * been recorded.
- */
-function withGroups(ledger: Ledger, current: Moment, failedAgoMs = 0, endedAt = current.at.wall): Ledger {
-  const { at } = current
-  const blocked = blockedGroups(current)
-  const { groups: before } = ledger
-  if (blocked === before?.blocked) return ledger
-  if (blocked === undefined) return { ...ledger, groups: undefined }
-  const open = new Map(
-    blocked.map(({ id, since = at.wall }) => {
-      const period = { since: Math.min(since, at.wall - failedAgoMs), partitions: 0, isInternal: false }
-      return [truncate(id), before?.open.get(truncate(id)) ?? period]
-    }),
-  )
-  const ended = [...(before?.open.keys() ?? [])].filter((id) => !open.has(id))
-  return { ...ledger, groups: { blocked, open, closed: new Map(ended.map((id) => [id, endedAt])) } }
+function withGroups(ledger: Ledger, current: Moment): Ledger {
+  return { ...ledger, blocked: blockedGroups(current) }
 }
 
 /**

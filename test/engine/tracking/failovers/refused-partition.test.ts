@@ -1,5 +1,6 @@
 /** After a topic id mismatch, Metadata names a leader that responds, but that refuses the partition. */
 import { expect, it } from 'vitest'
+import { isBrokerInSync } from '../../../../src/answers/failover-test/measurement.ts'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { findingsOf } from '../../../../src/answers/status/findings.ts'
 import { faultsOf } from '../../../../src/engine/tracking/faults/faults.ts'
@@ -9,7 +10,7 @@ import { configs, down, liveness, topology, up } from '../../../../testbed/scene
 import { offsetsWith } from '../../../support/stalls.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 
-it('keeps the failover and the incident open until the restarted leader serves its partition', () => {
+it('keeps the failover, a failover test and the incident open until the restarted leader serves its partition', () => {
   const store = new TestStore()
   const { recorder } = new IncidentLog(store.store)
   const pass = (seconds: number, leader: 'serves' | 'down' | 'refuses') => {
@@ -25,15 +26,16 @@ it('keeps the failover and the incident open until the restarted leader serves i
       store.receives('offsets', { ...offsets, commits }).receives('configs', configs({ orders: 1 }))
       store.receives('reassignments', { access: 'granted', partitions: [] })
     }
-    return [...store.state.failovers.records, ...recorder.incidents()].map(({ until }) => until !== undefined)
+    const ends = [...store.state.failovers.records, ...recorder.incidents()].map(({ until }) => until !== undefined)
+    return [...ends, isBrokerInSync(1, store.state)]
   }
   pass(6, 'serves')
   pass(6, 'down')
-  expect(pass(20, 'refuses')).toEqual([false, false])
+  expect(pass(20, 'refuses')).toEqual([false, false, false])
   expect(partitionCounts(store.state).unavailable).toBe(1)
   expect(faultsOf(store.state, ['unreachable_leader'])).toMatchObject([{ holds: true }])
   expect(findingsOf(store.state)[0]?.text).toContain('broker 1, which does not serve it')
   expect(nextSteps(store.state)).toMatchObject([{ action: 'check_broker', reason: 'not_serving' }])
-  expect(pass(4, 'serves')).toEqual([true, true])
+  expect(pass(4, 'serves')).toEqual([true, true, true])
   expect(recorder.incidents()[0]?.topics[0]?.unwritableMs).toBeGreaterThanOrEqual(24_000)
 })
