@@ -46,9 +46,4 @@ export const requestStories: Readonly<Record<string, Story>> = {
     30,
   ),
   overload: story('kraft', [{ after: 8, do: 'slow-requests', brokers: all, requests: 'all', ms: 3_500 }], 90),
-  'one-lost-request': story(
-    'kraft',
-    [{ after: 8, do: 'lose-requests', brokers: [1], requests: 'ListOffsets', times: 1 }],
-    20,
-  ),
 }

@@ -114,32 +114,34 @@ it.each([
 })
 
 describe('the test before a renewal of metadata', () => {
-  /** One broker, whose authorizer is asked about every topic that a request names. */
-  async function authorizing() {
+  /** Brokers whose authorizer is asked about every topic that a request names. `poll` says whether all were read. */
+  async function authorizing(others = 0) {
     const cluster = new GatedBrokers()
     const broker = await cluster.add()
+    const brokers = [broker]
+    while (brokers.length <= others) brokers.push(await cluster.add())
     const pool = cluster.pool()
-    const state = { isWaiting: false, isRead: false }
+    const states = brokers.map(({ address }) => ({ address, isWaiting: false, isRead: false }))
     const allTopics = (versions: ApiVersions) => {
       const call = metadataCall(versions, 'all')
       return call && { ...call, decode: success }
     }
     async function poll(seconds: number): Promise<boolean> {
-      state.isRead = false
+      for (const state of states) state.isRead = false
       for (let passed = 0; passed < seconds; passed += stepSeconds) {
-        if (!state.isWaiting) {
+        for (const state of states.filter(({ isWaiting }) => !isWaiting)) {
           state.isWaiting = true
-          void pool.request(broker.address, allTopics, deadlineMs).then(({ ok }) => {
+          void pool.request(state.address, allTopics, deadlineMs).then(({ ok }) => {
             state.isWaiting = false
             state.isRead ||= ok
           })
         }
         await cluster.pass(stepSeconds)
       }
-      return state.isRead
+      return states.every(({ isRead }) => isRead)
     }
     await poll(4)
-    return { ...broker, poll }
+    return { ...broker, brokers, poll }
   }
   const namesTopics = (request: ReceivedRequest): boolean =>
     request.api === 'Metadata' && requestedTopicCount(request) !== 0
@@ -159,6 +161,23 @@ describe('the test before a renewal of metadata', () => {
       if (namesTopics(request)) closeSoon(request)
     }
     expect([await poll(700), handlers.maxHeld]).toEqual([false, 3])
+  })
+
+  it('goes to one broker at a time, so that all are read again after a hang that outlasts the first test', async () => {
+    const { brokers, poll } = await authorizing(2)
+    for (const { handlers } of brokers) {
+      handlers.block(namesTopics)
+      handlers.onRequest = (request) => {
+        if (namesTopics(request)) closeSoon(request)
+      }
+    }
+    await poll(200)
+    expect(brokers.map(({ handlers }) => handlers.maxHeld).sort()).toEqual([2, 2, 3])
+    for (const { handlers } of brokers) {
+      handlers.thaw()
+      handlers.onRequest = () => undefined
+    }
+    expect(await poll(220)).toBe(true)
   })
 
   it.each(['answered', 'refused'])('allows a renewal if only large responses were lost, and it is %s', async (test) => {
