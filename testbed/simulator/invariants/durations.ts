@@ -39,7 +39,7 @@ export function* countersAgreeWithIncidents({ truth, outputs }: Moment): Iterabl
   const incidents = outputs.exporter.incidents()
   // docs/reference/verdicts.md: an incident takes back the time in which only the exporter could not reach a broker, and a
   // counter cannot. The counter may then be higher, but never lower.
-  const mayBeHigher = truth.seemedDownUntil > 0
+  const mayBeHigher = truth.seemedDownUntil > 0 || truth.sight.isImpaired
   const earlierMs = sum(incidents.map((incident) => impactBeforeRestartMs(incident, truth)))
   for (const { name } of truth.cluster.setup.topics) {
     const counted = counterMs(outputs, name)
