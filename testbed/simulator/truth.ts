@@ -42,6 +42,7 @@ const noticeMs: Readonly<Partial<Record<Act['do'], number>>> = {
   'add-broker': bounds.calmPollMs,
   'create-topic': bounds.calmPollMs,
   'set-replication-factor': bounds.calmPollMs,
+  'start-voter': bounds.recoveryMs,
   heal: bounds.recoveryMs,
   'follow-steps': bounds.recoveryMs,
 }

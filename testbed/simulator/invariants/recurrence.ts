@@ -63,7 +63,9 @@ export function* yesNeedsQuietMinute({ truth, outputs }: Moment): Iterable<Objec
   for (const { partition, from, until } of chronicle.failures) {
     const isSeen =
       from > Math.max(cluster.watchedSince + bounds.silenceMs, hiddenUntil) && until - from > bounds.silenceMs
-    if (!isSeen || partition.topic === canaryTopic || cluster.now - until > quietMs) continue
+    // The minute begins when writes resume. Until then, invariant 1 judges a yes by its cost.
+    const isInQuietMinute = until <= cluster.now && cluster.now - until <= quietMs
+    if (!isSeen || partition.topic === canaryTopic || !isInQuietMinute) continue
     const faults = chronicle.injections.filter((fault) => fault.from <= until && fault.until >= from)
     if (!faults.some((fault) => fault.from === from) || faults.some(({ type }) => type !== 'pause' && type !== 'kill'))
       continue
