@@ -5,6 +5,6 @@ import type * as Suite from '../../../testbed/simulator/suite.ts'
 const { search } = await importOnWire<typeof Suite>('suite.ts')
 
 // These seeds have each kind of disturbance, offsets that expire, and rare commits.
-it.each([1, 2, 3, 4, 5, 8])('the exporter keeps every invariant in the story of consumers %i', async (seed) => {
+it.each([1, 2, 3, 5, 6])('the exporter keeps every invariant in the story of consumers %i', async (seed) => {
   expect(await search({ kind: 'consumers', seed, stories: 1 })).toEqual([])
 })

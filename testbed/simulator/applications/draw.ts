@@ -5,7 +5,7 @@
 import { offsetsTopic } from '../../../src/model/facts/groups.ts'
 import { Prng } from '../../helpers/prng.ts'
 import { drawTopic } from '../draw.ts'
-import type { Act, Setup, Story, TimedAct, TopicSetup } from '../story.ts'
+import type { Act, Setup, Story, TimedAct } from '../story.ts'
 import type { ApplicationSetup, ConsumerAction } from './story.ts'
 
 /** A number is a pause in seconds. */
@@ -25,6 +25,7 @@ interface Plot {
   readonly hasTwoTopics?: true
   readonly hasShortRetention?: true
   readonly limitsRecords?: true
+  readonly delay?: number
   readonly script: (stage: Stage) => Script
 }
 
@@ -46,6 +47,7 @@ function ending({ random, cycle }: Stage, ...endings: readonly Script[]): Script
 
 const plots = {
   calm: { script: (s) => [s.untilAlert] },
+  trailing: { delay: 8, script: (s) => [s.untilAlert] },
   quiet: { script: (s) => ['pause-traffic', s.untilAlert, 'resume-traffic', 2 * s.cycle] },
   deployed: { script: (s) => [...deployment(s.random), s.cycle + 60, ...deployment(s.random), s.untilAlert] },
   purged: { script: (s) => ['purge', s.random.integer(20, 200), 'purge', s.untilAlert] },
@@ -110,20 +112,31 @@ const plotsWithExpiry: readonly PlotName[] = ['expired', 'expired', 'expired', '
 /** An act, and the second at which it happens. */
 type Dated = readonly [number, Act]
 
+type Disturbance = (random: Prng) => readonly [act: Act, healedAfter?: number]
+
+const failover: Disturbance = (random) => [
+  { do: random.pick(['stop', 'kill'] as const), broker: 1 },
+  random.pick([40, 90]),
+]
+
 /** Broker 1 is a group coordinator. The seeds take these in turn, so that a few stories cover all. */
-const disturbances: readonly ((at: number, random: Prng) => readonly Dated[])[] = [
-  (at, random) => [[at, { do: 'restart-exporter', downSeconds: random.pick([1, 30, 120]), keepsState: true }]],
-  (at, random) => [
-    [at, { do: random.pick(['stop', 'kill'] as const), broker: 1 }],
-    [at + 40, { do: 'heal' }],
+const disturbances: readonly Disturbance[] = [
+  (random) => [{ do: 'restart-exporter', downSeconds: random.pick([1, 30, 120]), keepsState: true }],
+  failover,
+  () => [{ do: 'reload' }],
+  (random) => [
+    { do: 'lose-requests', brokers: [1], requests: random.pick(['ListGroups', 'OffsetFetch'] as const), times: 1 },
+    16,
   ],
-  (at) => [[at, { do: 'reload' }]],
-  (at, random) => [
-    [
-      at,
-      { do: 'lose-requests', brokers: [1], requests: random.pick(['ListGroups', 'OffsetFetch'] as const), times: 1 },
-    ],
-    [at + 16, { do: 'heal' }],
+  failover,
+  (random) => [
+    {
+      do: 'slow-requests',
+      brokers: [random.integer(1, 3)],
+      requests: random.pick(['all', 'ListOffsets'] as const),
+      ms: 3_500,
+    },
+    90,
   ],
 ]
 
@@ -147,7 +160,9 @@ export function drawConsumers(seed: number): Story {
     ...(expires && { offsetsRetentionMinutes: expiryMinutes }),
     timing: random.below(1_000),
   }
-  const disturbance = disturbances[seed % disturbances.length]?.(disturbedAt, random) ?? []
+  const [act, healedAfter] = (disturbances[seed % disturbances.length] ?? failover)(random)
+  const disturbance: Dated[] = [[disturbedAt, act]]
+  if (healedAfter !== undefined) disturbance.push([disturbedAt + healedAfter, { do: 'heal' }])
   const end: Dated = [Math.max(disturbedAt + 180, ...parts.map(({ until }) => until)), { do: 'wait' }]
   return { setup, acts: inOrder([...parts.flatMap(({ acts }) => acts), ...disturbance, end]) }
 }
@@ -188,9 +203,11 @@ function drawPart(random: Prng, name: string, plot: Plot, disturbedAt: number, i
       segmentBytes: 1_000 * traffic.records,
     }),
   }
-  const topics = sizes.map((size, i): TopicSetup => ({
-    ...drawTopic(random, `${name}.${i}`, 3, size, 3),
-    minIsr: 2,
+  // The failure of a broker takes some partitions offline, and leaves others under min ISR.
+  const factor = random.pick([3, 3, 2, 1])
+  const topics = sizes.map((size, i) => ({
+    ...drawTopic(random, `${name}.${i}`, 3, size, factor),
+    minIsr: Math.min(2, factor),
     load,
   }))
   // The limit in records is above what three partitions receive between two commits.
@@ -203,6 +220,7 @@ function drawPart(random: Prng, name: string, plot: Plot, disturbedAt: number, i
     ...(commits !== 'all' && { commits }),
     ...(naming && { naming }),
     ...((naming !== undefined || random.chance(0.5)) && { resetsToLatest: true }),
+    ...(plot.delay !== undefined && { delay: plot.delay }),
     traffic,
     limit: {
       ...(limitsRecords ? { maxLag: 7_200, maxRecords } : { maxLag }),
@@ -223,7 +241,8 @@ export function consumed(draw: (seed: number) => Story): (seed: number) => Story
 
 /**
  * Adds an application that reads `orders` to a story of faults. It keeps up, trails by some seconds, or is stuck on one
- * partition from the start. Its limit is the shortest that the exporter allows, because such a story is short.
+ * partition from the start. The faults then begin once it is over its limit, which is the shortest that the
+ * exporter allows.
  */
 function withApplication({ setup, acts }: Story, random: Prng): Story {
   const { mode, brokers, topics } = setup
@@ -245,6 +264,9 @@ function withApplication({ setup, acts }: Story, random: Prng): Story {
       applications: [application],
       groupLoadSeconds: random.pick([0, 0, 5]),
     },
-    acts: kind === 'stuck' ? [{ after: 0, do: poison, application: application.name }, ...acts] : acts,
+    acts:
+      kind === 'stuck'
+        ? [{ after: 0, do: poison, application: application.name }, { after: 50, do: 'wait' }, ...acts]
+        : acts,
   }
 }

@@ -93,6 +93,10 @@ function progressOf(application: Application, now: number) {
     /** Kafka has removed the group, although no operator has deleted it. */
     isExpired: condition === 'crashed' && !exists(group),
     unreadAge: oldest(owed, read),
+    blockedAge: oldest(
+      owed.filter((p) => p === application.blocked),
+      read,
+    ),
     uncommittedAge: oldest(owed, committed),
     /** Only of the partitions that have a committed offset. */
     commitAge: oldest([...group.commits.keys()], committed),
@@ -100,16 +104,15 @@ function progressOf(application: Application, now: number) {
     uncommittedRecords: sum((p) => p.highWatermark - committed(p)),
     /** All records so far that were deleted before the application had read them. */
     lost: application.skipped + sum((p) => p.log.start - read(p)),
-    /** The records that are deleted ahead of the commits now, read or not. */
-    deletedAhead: sum((p) => p.log.start - committed(p)),
     /** Of the deleted, unread records. A single record does not count, because it looks like a transaction marker. */
     lostAge: Math.max(0, ...owed.filter((p) => p.log.start > read(p) + 1).map((p) => ageAt(p, read(p)))),
     skippedAtStart: application.skippedAtStart,
     lags: new Map(
-      Array.from(group.commits, ([p, { offset }]) => [
-        p,
-        { records: p.highWatermark - offset, seconds: oldest([p], committed) },
-      ]),
+      Array.from(group.commits, ([p, { offset }]) => {
+        // The first is of the record at the commit, even if it is deleted. The second is of the oldest one after it.
+        const [seconds, secondsOfNext] = [ageAt(p, offset), oldest([p], () => offset + 1)]
+        return [p, { offset, logStart: p.log.start, records: p.highWatermark - offset, seconds, secondsOfNext }]
+      }),
     ),
   }
 }

@@ -65,11 +65,15 @@ function historyOf(past: readonly Sample[]): string {
   return texts.flatMap((text, i) => (text === texts[i - 1] ? [] : `${past[i]?.second} s ${text}`)).join('; ')
 }
 
-function* blamesKafkaRightly({ answer, isBlind, application, second, blockedTroubledAt, past, limit }: Look) {
-  if (answer.blamesKafka && !isBlind) yield 'Kafka is blamed for a group that it serves'
-  if (answer.diagnosis !== 'waiting_for_kafka' || application.condition !== 'poison-record') return
-  const stuckSince = heldSince(past, ({ condition }) => condition === 'poison-record')
-  if (second > Math.max(stuckSince, blockedTroubledAt) + limit.maxLag + 2 * notice)
+function* blamesKafkaRightly(look: Look): Iterable<string> {
+  const { answer, second, troubledAt, blockedTroubledAt, past, limit } = look
+  if (answer.blamesKafka && second > troubledAt + bounds.stallMs / 1_000)
+    yield 'Kafka is blamed for a group that it serves'
+  const stuckSince = heldSince(
+    past,
+    ({ condition, blockedAge }) => condition === 'poison-record' && blockedAge > limit.maxLag,
+  )
+  if (answer.diagnosis === 'waiting_for_kafka' && second > Math.max(stuckSince, blockedTroubledAt) + notice)
     yield "another partition's fault hides a stuck consumer"
 }
 
@@ -148,6 +152,8 @@ function* namesTheFault(look: Look): Iterable<string> {
   // From outside, a commit may fail. So a fault shows only after three missed commits, and in a lag of over a minute.
   const showsAfter = Math.max(60, 3 * (application.setup.commitEvery + look.recordEvery))
   if (isBlind || second <= application.actedAt / 1_000 + showsAfter + notice) return
+  // From outside, the backlog that a stall leaves in the other partitions may be what keeps the consumer busy.
+  if (answer.diagnosis === 'behind' && second <= look.stalledAt + showsAfter + notice) return
   if (diagnosesOf(look)?.includes(answer.diagnosis) === false) yield `${condition}: is ${answer.diagnosis}`
 }
 
@@ -164,9 +170,15 @@ function* alertsOnLoss(look: Look): Iterable<string> {
   // Lost records do not come back, so no fact in a story ends their alert.
   const firedAt = past.find((each) => each.lost > 0 && fires(lossAlert, each))?.second ?? Infinity
   yield* mustFire(lossAlert, Math.min(since, firedAt), look)
-  // From outside, a broken consumer has lost whatever was deleted ahead of its commit.
-  const mayHaveLost = lost > 0 || past.some(({ deletedAhead }) => deletedAhead > 0) || mayHaveSkippedAtStart(look)
-  if (!mayHaveLost && (fires(lossAlert, look) || answer.skipped > 0)) yield 'broken: a loss is reported without one'
+  // From outside, a broken consumer has lost whatever was deleted ahead of its commit, as that was up to two polls ago.
+  const wasOvertaken = ({ lags }: Sample, i: number): boolean =>
+    [...lags].some(
+      ([partition, { logStart }]) =>
+        logStart > (past[Math.max(0, i - samples)]?.lags.get(partition)?.offset ?? Infinity),
+    )
+  const isReported = fires(lossAlert, look) || answer.skipped > 0
+  if (isReported && lost === 0 && !past.some(wasOvertaken) && !mayHaveSkippedAtStart(look))
+    yield 'broken: a loss is reported without one'
 }
 
 function* countsSkips({ past, answer, isBlind }: Look): Iterable<string> {
@@ -193,7 +205,8 @@ function* seesSkipAtStart(look: Look): Iterable<string> {
 
 function* mustFire(name: string, since: number, look: Look): Iterable<string> {
   const { past, second, troubledAt, limit } = look
-  if (since === Infinity || fires(name, look)) return
+  // A new process restores its alerts once it has read the cluster's id.
+  if (since === Infinity || fires(name, look) || (look.isBlind && look.answer.diagnosis === 'absent')) return
   if (past.some((each) => each.second >= since && fires(name, each))) yield `broken: ${name} resolves without a fact`
   // An alert needs its cause to be seen for the whole wait, so a wait begins again after a gap.
   else if (second >= Math.max(since, troubledAt + notice) + limit.wait + notice)
