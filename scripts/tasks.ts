@@ -45,10 +45,6 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
       'testbed/trials/early-warnings/main.ts',
       'stopped compaction, producer ids and silent topics',
     ),
-    alerts: onBuild(
-      'testbed/monitoring/transcripts/main.ts',
-      'the messages of outages, with a real Prometheus and Alertmanager',
-    ),
     upgrade: onBuild('testbed/monitoring/upgrade.ts', 'an upgrade and a rollback in the middle of an outage'),
     vmalert: onSource('test/outputs/rules/vmalert.ts', 'the rules on a real vmalert'),
     sidecars: onBuild('testbed/trials/sidecars/main.ts', 'exit causes from the logs of other hosts'),

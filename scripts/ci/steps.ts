@@ -117,7 +117,6 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['warnings-zookeeper',    'nightly', 'paired', 'faults that build up, with ZooKeeper',       trial('early-warnings --deployment --kafka 2.6.0')],
   ['sidecars',              'nightly', 'paired', 'exit causes through sidecars',               root(trial('sidecars'))],
   ['workloads',             'nightly', 'paired', 'real load raises no false alarm',            trial('nights --workloads bursts+transactions+reassignment --minutes 5 --canary on --out "$TESTBED_EVIDENCE"')],
-  ['messages',              'nightly', 'paired', 'what reaches a pager and a chat',            trial('alerts two-faults')],
   ['integration-zookeeper', 'nightly', 'paired', 'ZooKeeper, and the migration to KRaft',      integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],
   ['integration-groups',    'nightly', 'paired', 'consumer groups, and the dashboard',         integration('dashboard groups')],
   ['integration-lag',       'nightly', 'paired', 'the alerts on consumer lag',                 integration('lag-alert')],

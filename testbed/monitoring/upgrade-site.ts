@@ -10,8 +10,8 @@ import { waitUntil } from '../helpers/wait.ts'
 import type { Cluster } from '../types.ts'
 import { seriesOf } from './alerts.ts'
 import { startMonitoring } from './monitoring.ts'
-import { messageOf, type Message } from './transcripts/message.ts'
-import { redirectedFile, startReceivers } from './transcripts/receivers.ts'
+import { messageOf, type Message } from './message.ts'
+import { redirectedFile, startReceivers } from './receivers.ts'
 import { fileWarningsIn, watchFile } from './upgrade-files.ts'
 
 export const DEADLINE_MS = 300_000

@@ -11,7 +11,7 @@ import { evidenceDirectory } from '../helpers/evidence.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import type { Cluster } from '../types.ts'
 import { activeAlerts, nameOf, seriesOf } from './alerts.ts'
-import type { Message } from './transcripts/message.ts'
+import type { Message } from './message.ts'
 import { DEADLINE_MS, print, startSite, type Release, type Site } from './upgrade-site.ts'
 
 const HELP = `npm run trial -- upgrade --from DIR [--by-steps] [--rollback] [--plain] [--local-logs]

@@ -1,6 +1,6 @@
 /** The messages of a recording: the exporter's own, and those that the shipped rules and templates make of its scrapes. */
-import { checkMessage } from '../../../testbed/monitoring/transcripts/message-checks.ts'
-import { messageOf, type Labels, type Message } from '../../../testbed/monitoring/transcripts/message.ts'
+import { checkMessage } from '../../../testbed/monitoring/message-checks.ts'
+import { messageOf, type Labels, type Message } from '../../../testbed/monitoring/message.ts'
 import { promtoolTest } from '../../support/promtool.ts'
 import { chatOf, pageOf } from './receivers.ts'
 import { rulesIn } from './rules.ts'

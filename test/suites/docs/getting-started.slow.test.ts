@@ -9,7 +9,7 @@ import { freePorts } from '../../../testbed/helpers/ports.ts'
 import { run } from '../../../testbed/helpers/run.ts'
 import { waitUntil } from '../../../testbed/helpers/wait.ts'
 import { findPrograms } from '../../../testbed/monitoring/programs.ts'
-import { startReceivers } from '../../../testbed/monitoring/transcripts/receivers.ts'
+import { startReceivers } from '../../../testbed/monitoring/receivers.ts'
 import { ServerProcess } from '../../../testbed/servers/server-process.ts'
 import { saveFilesOf, textOfPage } from './saved-files.ts'
 

@@ -1,7 +1,7 @@
 /** Replays what real clusters reported. After an intended change, run this with `-u` and read the diff. */
 import { expect, it } from 'vitest'
 import { recordingNames } from '../../../testbed/recordings/recording.ts'
-import { checkNews } from '../../../testbed/monitoring/transcripts/message-checks.ts'
+import { checkNews } from '../../../testbed/monitoring/message-checks.ts'
 import { directMessagesIn, faultsOf } from '../../outputs/rules/rendered-messages.ts'
 import { cautionFlaws } from '../../support/cautions.ts'
 import { OppositeFaults } from '../advice/opposite-faults.ts'

@@ -8,9 +8,8 @@ import { nextAlerts } from '../../../src/engine/tracking/alert-lifecycle/alerts.
 import { alertNames } from '../../../src/engine/tracking/faults/alerts.ts'
 import { messageText } from '../../../src/outputs/alerts/message-text.ts'
 import { outgoingAlerts, statusSummaryOf } from '../../../src/outputs/alerts/outgoing-alerts.ts'
-import { checkMessage, statedTimeIn, STEPS } from '../../../testbed/monitoring/transcripts/message-checks.ts'
-import { DIRECT, type Message } from '../../../testbed/monitoring/transcripts/message.ts'
-import { statementsIn } from '../../../testbed/monitoring/transcripts/statements.ts'
+import { checkMessage, statedTimeIn, STEPS } from '../../../testbed/monitoring/message-checks.ts'
+import { DIRECT, type Message } from '../../../testbed/monitoring/message.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
 import type { TestStore } from '../../../testbed/scenes/state.ts'
 import { onlyAnswering, rf3, running } from '../../support/outages.ts'
@@ -31,22 +30,16 @@ const underMinIsr = () => onlyAnswering(running([rf3(1)], { minIsr: 2 }), [2], [
 const faultsOf = (message: Message): readonly string[] => checkMessage(message, 'pay').map(({ text }) => text)
 
 describe("the judge of messages, with the product's own messages", () => {
-  // No snapshots, because regenerating them would accept a statement that is no longer found.
   it.each([
-    ['one broker is down', oneDown, ['Broker 3 does not answer', 'no partition is unavailable', 'Start broker 3']],
-    ['under min ISR', underMinIsr, ['are rejected by partition t-0', 'Start brokers 1 and 3']],
-    ['offline partitions', scenes['b-leaderless'], ['Partition orders-2 has no leader']],
-    [
-      'a dead leader',
-      scenes['c-right-after-the-kill'],
-      ['Partition orders-2 is led by broker 3, which does not answer', 'start broker 3'],
-    ],
-    ['a total outage', scenes['total-outage'], ['No broker answers', 'Resume broker 1']],
-    ['ZooKeeper has no quorum', scenes['quorum-lost'], ['no quorum', 'quorum is lost']],
-    ['KRaft has no quorum', scenes['kraft-quorum-lost'], ['no quorum', 'quorum is lost']],
-  ])('finds the statements, the steps and their time: %s', (_, scene, statements) => {
+    ['one broker is down', oneDown],
+    ['under min ISR', underMinIsr],
+    ['offline partitions', scenes['b-leaderless']],
+    ['a dead leader', scenes['c-right-after-the-kill']],
+    ['a total outage', scenes['total-outage']],
+    ['ZooKeeper has no quorum', scenes['quorum-lost']],
+    ['KRaft has no quorum', scenes['kraft-quorum-lost']],
+  ])('finds the steps and their time: %s', (_, scene) => {
     const message = messageOf(scene())
-    expect(statementsIn(message).map(({ text }) => text)).toEqual(expect.arrayContaining(statements))
     expect(message.text).toMatch(STEPS)
     expect(statedTimeIn(message.text)).toMatch(/^\d\d:\d\d:\d\d$/)
     expect(faultsOf(message)).toEqual([])
@@ -67,23 +60,17 @@ describe("the judge of messages, with the product's own messages", () => {
   })
 })
 
-const checks = 'monitoring/transcripts/message-checks.ts'
-const statements = 'monitoring/transcripts/statements.ts'
+const checks = 'monitoring/message-checks.ts'
 const goodNews = 'simulator/invariants/good-news.ts'
 
 /** For sentences that no scene shows: the words, the file of src/ that writes them, and the judges that look for them. */
 const phrases: readonly (readonly [words: string, source: string, ...judges: string[]])[] = [
-  ['No longer seen', 'outputs/alerts/alert-text.ts', checks, statements],
+  ['No longer seen', 'outputs/alerts/alert-text.ts', checks],
   ['New next step', 'outputs/alerts/message-text.ts', checks],
   ['No broker answers', 'answers/status/problem-text.ts', checks],
   ['without a quorum', 'answers/advice/failover-text.ts', checks],
   ['not restart ', 'answers/advice/cautions.ts', checks],
   [' no writes', 'wording/group-diagnosis.ts', checks],
-  ['bring back', 'wording/step-words.ts', statements],
-  [' for Kafka', 'wording/group-diagnosis.ts', statements],
-  [' by Kafka', 'wording/group-diagnosis.ts', statements],
-  ['consumers gone', 'wording/group-diagnosis.ts', statements],
-  [' records behind', 'wording/group-diagnosis.ts', statements],
   ['is back', 'answers/incidents/failure-text.ts', goodNews],
   ['is in sync', 'answers/incidents/failure-text.ts', goodNews],
   ['stopped cleanly', 'answers/incidents/failure-text.ts', goodNews],

@@ -1,6 +1,6 @@
 /** Turns a request to PagerDuty, Slack or a webhook into what a person sees of it. */
 import { z } from 'zod'
-import type { Received } from './record.ts'
+import type { Received } from './receivers.ts'
 
 const alerts = z.array(z.object({ status: z.enum(['firing', 'resolved']), labels: z.record(z.string(), z.string()) }))
 const alertsInText = z.string().transform((text) => alerts.parse(JSON.parse(text)))

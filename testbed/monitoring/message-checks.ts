@@ -1,5 +1,5 @@
 /** What must hold for the messages themselves. It needs no facts, so the recordings' messages are checked with it too. */
-import { nameOf } from '../alerts.ts'
+import { nameOf } from './alerts.ts'
 import { DIRECT, isShown, linksOf, proseOf, type Labels, type Message } from './message.ts'
 
 export interface Finding {
@@ -36,7 +36,7 @@ const brokersToStart = ({ text }: Message): readonly string[] => brokersAfter(St
 export const statedTimeIn = (text: string): string | undefined =>
   /\bas of (?:[\d-]+ )?(\d\d:\d\d:\d\d) UTC/i.exec(text)?.[1]
 
-export function linksToGroup(message: Message, group: string): boolean {
+function linksToGroup(message: Message, group: string): boolean {
   return linksOf(message).some(
     ({ pathname, searchParams }) => pathname.endsWith('/groups') && searchParams.get('group') === group,
   )
@@ -58,7 +58,7 @@ function describes(line: string, { alertname = '', consumergroup, topic, broker 
  * Whether a message reports no fault. Alertmanager also sends one for a group whose alerts are only still firing after
  * their faults have ended.
  */
-export const isRecovering = ({ receiver, text, firing }: Message): boolean =>
+const isRecovering = ({ receiver, text, firing }: Message): boolean =>
   receiver !== DIRECT && (text.match(/(?<!\[resolved\].*)No longer seen/g) ?? []).length >= firing.length
 
 /**

@@ -5,7 +5,14 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { parse, stringify } from 'yaml'
-import type { Received } from './record.ts'
+
+/** A request to a receiver, as it arrived. */
+export interface Received {
+  readonly at: number
+  /** `/FORMAT/RECEIVER`. */
+  readonly path: string
+  readonly body: string
+}
 
 export interface Receivers {
   readonly url: string
