@@ -43,7 +43,11 @@ export async function play(played: Case, kafka: string, out: string): Promise<re
       // The victim is no voter, so that its fault does not depend on who leads the quorum.
       coordinators: 1,
       quickStart: true,
-      brokerConfig: { 'min.insync.replicas': '2' },
+      brokerConfig: {
+        'min.insync.replicas': '2',
+        'offsets.topic.replication.factor': '3',
+        'offsets.topic.num.partitions': '3',
+      },
       configOfBroker: (broker) => ({
         ...proxies[broker.id - 1]?.settingsOf(broker),
         ...(played.hasTwoDisks === true &&
