@@ -76,7 +76,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['faults-requests',       'release', 'paired', 'slow, lost and refused requests',            trial('faults overload slow-authorizer lost-request own-connection')],
   ['long-inputs',           'release', 'paired', 'subcommands, logs and fuzzing',              long('collect/ commands/ suites/fuzz/ tooling/')],
   ['drills-zookeeper',      'release', 'paired', 'real failures with ZooKeeper',               drills('zookeeper')],
-  ['long-engine',           'release', 'paired', 'verdicts, and simulated consumers',          long('engine/ suites/consumers/')],
+  ['long-engine',           'release', 'paired', 'verdicts, and simulated consumers',          long('checks/ engine/ suites/consumers/')],
   ['drills-kraft',          'release', 'paired', 'real failures with KRaft',                   drills('kraft')],
   ['long-outputs',          'release', 'paired', 'incidents, alerts, pages, the state file',   long('answers/ outputs/alerts/ outputs/metrics/ outputs/state-file/ outputs/web/')],
   ['drills-reference',      'release', 'paired', 'stopped and cut-off nodes on Kafka 2.6',     root(drills('reference'))],
