@@ -1,5 +1,5 @@
 /** No page without a cause: each level `critical`, each alert and each reported impact needs a ground. */
-import { overlaps } from '../nights/oracle/periods.ts'
+import { overlaps } from './periods.ts'
 import { harmAlerts, lossAlerts } from './alert-names.ts'
 import { about, objection, worstOf, type Finding, type Statement } from './finding.ts'
 import type { Claim, Ground, Reading, Run } from './run.ts'

@@ -1,5 +1,5 @@
 /** Everything ends after its repair: the status returns to OK, and the alerts resolve. */
-import { overlaps } from '../nights/oracle/periods.ts'
+import { overlaps } from './periods.ts'
 import { lossAlerts } from './alert-names.ts'
 import { about, objection, type Finding } from './finding.ts'
 import type { Run } from './run.ts'

@@ -1,5 +1,5 @@
 /** No wrong yes, no "serving" in an outage, and no outage without a page. */
-import type { Period } from '../nights/oracle/periods.ts'
+import type { Period } from './periods.ts'
 import { harmAlerts, outageAlerts } from './alert-names.ts'
 import { about, objection, type Finding } from './finding.ts'
 import type { Firing, Run } from './run.ts'

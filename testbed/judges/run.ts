@@ -2,7 +2,7 @@
  * The record on which the general judges work: what really happened, and what the exporter said. A real night fills it
  * from its clients, and a story from the model of Kafka, one second at a time. Times are ms on the run's own clock.
  */
-import type { Period } from '../nights/oracle/periods.ts'
+import type { Period } from './periods.ts'
 
 /** Why a violation cannot be blamed on the exporter, such as a starved machine. A story has no doubts. */
 export type Doubt = string | undefined

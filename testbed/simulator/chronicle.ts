@@ -2,8 +2,8 @@
  * Records the faults of a story and each partition's failures. They are read from the cluster's state and not from the
  * acts, because an act may have no effect.
  */
-import type { Period } from '../nights/oracle/periods.ts'
-import type { Injection } from '../story/truth.ts'
+import type { Period } from '../judges/periods.ts'
+import type { Injection } from '../judges/reports/truth.ts'
 import { bounds } from './bounds.ts'
 import {
   brokerOf,

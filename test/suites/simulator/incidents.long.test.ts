@@ -3,7 +3,7 @@ import type { Incident } from '../../../src/model/records/incident.ts'
 import { importOnWire } from '../../../testbed/simulator/bundle.ts'
 import type * as Suite from '../../../testbed/simulator/suite.ts'
 import type { Setup, TimedAct } from '../../../testbed/simulator/story.ts'
-import { checkExtents } from '../../../testbed/story/cost.ts'
+import { checkExtents } from '../../../testbed/judges/reports/cost.ts'
 
 const { play } = await importOnWire<typeof Suite>('suite.ts')
 

@@ -1,8 +1,8 @@
 /** Reads from a night's record which faults and stops were injected, and by when the exporter had to see each. */
-import type { Injection } from '../../story/truth.ts'
+import type { Injection } from '../../judges/reports/truth.ts'
 import { eventsOf, holdsThroughout, latest, MAJORITY, streamsOf, votersUp } from './history.ts'
 import { absencesOf, failureRuns, proxyOutagesOf } from './outages.ts'
-import { overlaps, widened } from './periods.ts'
+import { overlaps, widened } from '../../judges/periods.ts'
 import { brokersAffectedBy, isBroker, nodeOf, TURN_SECONDS, votersOf, type Process } from './plan.ts'
 import type { EventOf, NightRecord } from './record.ts'
 

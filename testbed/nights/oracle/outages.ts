@@ -1,6 +1,6 @@
 /** Derives from a night's record when the cluster was disturbed, when each topic took no writes, and when the exporter was away. */
 import { eventsOf, impairmentAt, isMissing, latest } from './history.ts'
-import { union, type Period } from './periods.ts'
+import { union, type Period } from '../../judges/periods.ts'
 import { brokersOf, partitionsOf, processesOf, type Process } from './plan.ts'
 import type { Attempt, NightRecord } from './record.ts'
 

@@ -1,7 +1,7 @@
 /** What a person needs to judge a night's words: the webhook's messages, and apart from them what really happened. */
 import { eventsOf, streamsOf } from './history.ts'
 import { failureRuns, playedPeriodOf, topicOutagesOf } from './outages.ts'
-import { coveredMs, overlaps, type Period } from './periods.ts'
+import { coveredMs, overlaps, type Period } from '../../judges/periods.ts'
 import type { Event, NightRecord } from './record.ts'
 import { clock, describeEvent, describeSetup } from './report.ts'
 

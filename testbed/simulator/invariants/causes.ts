@@ -3,8 +3,8 @@
  * missing. No check asks which fault led to which.
  */
 import type { Cause, Incident } from '../../../src/model/records/incident.ts'
-import { overlaps, type Period } from '../../nights/oracle/periods.ts'
-import type { Injection } from '../../story/truth.ts'
+import { overlaps, type Period } from '../../judges/periods.ts'
+import type { Injection } from '../../judges/reports/truth.ts'
 import { bounds } from '../bounds.ts'
 import type { GoodFact } from '../good-times.ts'
 import type { Truth } from '../truth.ts'

@@ -1,7 +1,7 @@
 /** Invariant 6: the counters, the failovers, the incidents and availability give one duration, and it is the client's. */
 import type { Incident } from '../../../src/model/records/incident.ts'
-import { union, without } from '../../nights/oracle/periods.ts'
-import type { Injection } from '../../story/truth.ts'
+import { union, without } from '../../judges/periods.ts'
+import type { Injection } from '../../judges/reports/truth.ts'
 import { bounds } from '../bounds.ts'
 import type { Partition } from '../kafka/cluster.ts'
 import type { Outputs } from '../outputs.ts'

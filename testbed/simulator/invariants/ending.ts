@@ -1,6 +1,6 @@
 /** Invariant 9, the ending of a report: what it says ended the impact did happen, and before the impact had ended. */
 import type { Ending, Incident } from '../../../src/model/records/incident.ts'
-import type { Period } from '../../nights/oracle/periods.ts'
+import type { Period } from '../../judges/periods.ts'
 import { bounds } from '../bounds.ts'
 import { storyTimeOf } from '../wire/addresses.ts'
 import type { Truth } from '../truth.ts'

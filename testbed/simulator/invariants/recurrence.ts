@@ -1,6 +1,6 @@
 /** Invariant 13: a fault that comes and goes is one fault, and nothing else is called unstable. */
 import { alertRules } from '../../../src/engine/tracking/faults/alerts.ts'
-import type { Injection } from '../../story/truth.ts'
+import type { Injection } from '../../judges/reports/truth.ts'
 import { bounds } from '../bounds.ts'
 import { storyTimeOf } from '../wire/addresses.ts'
 import { canaryTopic } from '../story.ts'

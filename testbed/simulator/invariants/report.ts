@@ -1,7 +1,7 @@
 /** What the checks of a report share: its times and servers in the story's terms, and the faults that it is about. */
 import type { Incident } from '../../../src/model/records/incident.ts'
-import { overlaps, widened, type Period } from '../../nights/oracle/periods.ts'
-import type { Injection } from '../../story/truth.ts'
+import { overlaps, widened, type Period } from '../../judges/periods.ts'
+import type { Injection } from '../../judges/reports/truth.ts'
 import { bounds } from '../bounds.ts'
 import { voterNumberOf } from '../operator.ts'
 import { storyTimeOf } from '../wire/addresses.ts'

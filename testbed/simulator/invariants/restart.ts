@@ -3,7 +3,7 @@
  * with a restart. A report on an outage that was partly missed gives lower bounds.
  */
 import type { Incident } from '../../../src/model/records/incident.ts'
-import { coveredMs, overlaps } from '../../nights/oracle/periods.ts'
+import { coveredMs, overlaps } from '../../judges/periods.ts'
 import { bounds } from '../bounds.ts'
 import type { Moment, Objection } from './invariant.ts'
 import { periodOf } from './report.ts'

@@ -1,8 +1,8 @@
 /** Invariant 9: an incident reports the impact that the client saw, and a message links to its incident. */
-import { checkMaintenance } from '../../story/cause.ts'
-import { checkExtents, checkImpactSum, checkWorstMoment } from '../../story/cost.ts'
-import { checkLink } from '../../story/links.ts'
-import type { StoryTruth, Told } from '../../story/truth.ts'
+import { checkMaintenance } from '../../judges/reports/cause.ts'
+import { checkExtents, checkImpactSum, checkWorstMoment } from '../../judges/reports/cost.ts'
+import { checkLink } from '../../judges/reports/links.ts'
+import type { StoryTruth, Told } from '../../judges/reports/truth.ts'
 import { bounds } from '../bounds.ts'
 import type { Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'

@@ -5,7 +5,7 @@
 import { brokerOf } from '../exporter.ts'
 import { eventsOf } from '../history.ts'
 import { playedPeriodOf } from '../outages.ts'
-import { union, type Period } from '../periods.ts'
+import { union, type Period } from '../../../judges/periods.ts'
 import type { Attempt, EventOf, NightRecord, Signal } from '../record.ts'
 import { about, type Finding } from '../../../judges/finding.ts'
 import { STALLED_MS } from '../run/grounds.ts'

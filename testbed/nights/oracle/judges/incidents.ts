@@ -11,7 +11,7 @@ import {
   topicOutagesOf,
   type TopicOutages,
 } from '../outages.ts'
-import { coveredMs, overlaps, union, widened, type Period } from '../periods.ts'
+import { coveredMs, overlaps, union, widened, type Period } from '../../../judges/periods.ts'
 import type { NightRecord, StatedIncident } from '../record.ts'
 import { about, type Finding } from '../../../judges/finding.ts'
 

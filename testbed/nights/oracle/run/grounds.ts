@@ -17,7 +17,7 @@ import {
 } from '../history.ts'
 import { lossesOf } from '../losses.ts'
 import { disturbancesOf, failureRuns, periodsWhen, proxyOutagesOf } from '../outages.ts'
-import { overlaps, union, type Period } from '../periods.ts'
+import { overlaps, union, type Period } from '../../../judges/periods.ts'
 import { brokerProcess, hasOperations, TURN_SECONDS, votersOf } from '../plan.ts'
 import type { NightRecord } from '../record.ts'
 import { handoverMs } from './stops.ts'

@@ -2,7 +2,7 @@
 import type { Doubt, Run } from '../../../judges/run.ts'
 import { eventsOf, impairmentAt, isHealthy, streamsOf, wasStarved } from '../history.ts'
 import { absencesOf, failureRuns, periodsWhen, playedPeriodOf } from '../outages.ts'
-import { coveredMs, overlaps, type Period } from '../periods.ts'
+import { coveredMs, overlaps, type Period } from '../../../judges/periods.ts'
 import type { Setup } from '../plan.ts'
 import { COMMITS, type NightRecord } from '../record.ts'
 import { isAccepted } from './stops.ts'

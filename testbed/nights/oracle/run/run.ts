@@ -2,7 +2,7 @@
 import type { Claim, Firing, Reading, Run } from '../../../judges/run.ts'
 import { eventsOf, isHealthy, latest, wasStarved } from '../history.ts'
 import { absencesOf, periodsWhen, playedPeriodOf, proxyOutagesOf } from '../outages.ts'
-import { without, type Period } from '../periods.ts'
+import { without, type Period } from '../../../judges/periods.ts'
 import { hasOperations } from '../plan.ts'
 import type { Event, NightRecord } from '../record.ts'
 import { failuresOf } from './failures.ts'

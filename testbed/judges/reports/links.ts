@@ -1,5 +1,5 @@
 /** Checks that each message to the webhook links to the incident that it is about. */
-import type { EventOf } from '../nights/oracle/record.ts'
+import type { EventOf } from '../../nights/oracle/record.ts'
 import { verdictOf, type Told, type Verdict } from './truth.ts'
 
 type Message = EventOf<'message'>

@@ -1,5 +1,5 @@
 /** What the checks of an incident's story know of reality. The nights' oracle and the simulator each fill it in. */
-import type { Period } from '../nights/oracle/periods.ts'
+import type { Period } from '../periods.ts'
 
 /** A fault or a stop, until its repair. */
 export interface Injection extends Period {

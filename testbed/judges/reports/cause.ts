@@ -1,5 +1,5 @@
 /** Checks what an incident is called. It reads the title and not the typed cause, because people read the title. */
-import { overlaps, widened } from '../nights/oracle/periods.ts'
+import { overlaps, widened } from '../periods.ts'
 import { verdictOf, type Injection, type StoryTruth, type Told, type Verdict } from './truth.ts'
 
 /** A server that is back may take this long to be seen as healthy. */

@@ -1,5 +1,5 @@
 /** Checks an incident's worst moment and the duration of its impact against what the client suffered. */
-import { coveredMs, overlaps, union, widened, type Period } from '../nights/oracle/periods.ts'
+import { coveredMs, overlaps, union, widened, type Period } from '../periods.ts'
 import { verdictOf, type StoryTruth, type Told, type Verdict } from './truth.ts'
 
 /** The tolerance for each period, the same as for a topic's time without writes. */
