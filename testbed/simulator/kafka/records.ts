@@ -10,12 +10,17 @@ export interface Append {
   readonly to: number
 }
 
+/** Old appends are dropped in batches, because each drop moves the whole list. */
+const droppedAtOnce = 500
+
 export function noteWriteTimes({ appends, start }: Log, append: Append): void {
   if (appends === undefined || append.end === append.first) return
   // A new leader overwrites the records that it had not fetched.
   while ((appends.at(-1)?.first ?? -1) >= append.first) appends.pop()
   // A judge asks for the age of deleted records too, but no story of consumers lasts an hour.
-  while (appends[0] !== undefined && appends[0].end < start && appends[0].to < append.to - hourMs) appends.shift()
+  const isOld = (each: Append | undefined): boolean =>
+    each !== undefined && each.end < start && each.to < append.to - hourMs
+  if (isOld(appends[droppedAtOnce])) appends.splice(0, droppedAtOnce)
   appends.push(append)
 }
 

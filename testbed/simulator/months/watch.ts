@@ -2,6 +2,7 @@
  * An exporter that watches a month through the direct feed. It reads the cluster every few seconds while something
  * changes, every minute while something is wrong, and otherwise seldom.
  */
+import type { Store } from '../../../src/engine/store.ts'
 import type { Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { FactName, Facts } from '../../../src/model/sources.ts'
 import type { Instant } from '../../../src/model/time/instant.ts'
@@ -16,10 +17,14 @@ import type { World } from './world.ts'
 const fineMs = 4_000
 /** How long the steps stay fine after a change. */
 const fineForMs = 10_000
+/** The step between the changes of a rolling restart. */
+const rollingMs = 15_000
 /** For how long everything is read each minute after an event. It outlasts a deployment of consumers. */
 const afterActMs = 130_000
 /** The interval at which everything is read while nothing happens. */
 const calmMs = 4 * hourMs
+
+const ofBrokers = ['liveness', 'topology', 'reassignments', 'configs', 'offsets', 'groups', 'disks'] as const
 
 export interface WatchOptions extends Pick<SteppedSetup, 'webhook' | 'onJournal'> {
   /** Whether the disks are polled in this minute. They always are while they have a problem, and in a rolling restart. */
@@ -33,6 +38,8 @@ export class Watch implements Engine {
   readonly roll: Roll
   readonly #world: World
   readonly #pollsDisks: WatchOptions['pollsDisks']
+  readonly #reports: Parameters<Store['acceptAll']>[0][number][] = []
+  #readVersion = -1
   #actedAt = -Infinity
 
   constructor(world: World, { pollsDisks, flags = [], ...hooks }: WatchOptions) {
@@ -50,17 +57,7 @@ export class Watch implements Engine {
     this.roll = new Roll(cluster)
     const ofQuorum = cluster.setup.mode === 'zookeeper' ? (['zookeeper', 'znodes'] as const) : (['quorum'] as const)
     // Each fact must last until it is read again.
-    for (const name of [
-      'liveness',
-      'topology',
-      'reassignments',
-      'configs',
-      'offsets',
-      'groups',
-      'disks',
-      ...ofQuorum,
-    ] as const)
-      this.exporter.store.addSource(name, 2 * calmMs)
+    for (const name of [...ofBrokers, ...ofQuorum]) this.exporter.store.addSource(name, 2 * calmMs)
   }
 
   get now(): Instant {
@@ -72,7 +69,11 @@ export class Watch implements Engine {
   }
 
   receives<Name extends FactName>(name: Name, fact: Facts[Name] | undefined): void {
-    this.exporter.store.accept(name, { startedAt: this.now, tookMs: 0, fact, failure: undefined })
+    this.#reports.push({ name, startedAt: this.now, tookMs: 0, fact, failure: undefined })
+  }
+
+  #judge(): void {
+    this.exporter.store.acceptAll(this.#reports.splice(0))
   }
 
   get alerts(): readonly Alert[] {
@@ -82,16 +83,19 @@ export class Watch implements Engine {
   /** Passes at most a minute. Returns whether the exporter has then read everything. */
   async step(): Promise<boolean> {
     const [world, { cluster }] = [this.#world, this.#world]
-    const isFine = (): boolean =>
-      this.roll.isRunning || cluster.now - Math.max(cluster.changedAt, this.#actedAt) < fineForMs
-    for (const event of world.pass(isFine() ? fineMs : minuteMs)) {
+    const isFine = (): boolean => cluster.now - Math.max(cluster.changedAt, this.#actedAt) < fineForMs
+    for (const event of world.pass(isFine() ? fineMs : this.roll.isRunning ? rollingMs : minuteMs)) {
       if (event.do === 'roll') this.roll.begin(event.brokers, event.downSeconds)
       if (event.do !== 'set-other-files') this.#actedAt = cluster.now
     }
-    const isReading = isFine() || cluster.now - this.#actedAt < afterActMs || this.#hasNews || world.now % calmMs === 0
+    const isBusy = isFine() || this.roll.isRunning || cluster.now - this.#actedAt < afterActMs
+    const isReading = isBusy || this.#hasNews || world.now % calmMs === 0
     const isPollDue = this.#pollsDisks(world.now / minuteMs) || this.roll.isRunning || this.#hasDiskNews
     if (isReading) this.readAll()
-    if (isPollDue && world.now % minuteMs === 0) this.feed.disks()
+    if (isPollDue && world.now % minuteMs === 0) {
+      this.feed.disks()
+      this.#judge()
+    }
     if (isReading || this.#hasDiskNews) await this.exporter.tick()
     if (this.roll.isRunning) await this.roll.continue((broker) => this.#getsTurn(broker))
     return isReading
@@ -112,8 +116,12 @@ export class Watch implements Engine {
     const { feed } = this
     feed.servers()
     feed.metadata()
+    // The rows of the offsets are those of the topology that the engine has accepted.
+    if (this.#readVersion !== this.#world.cluster.version) this.#judge()
+    this.#readVersion = this.#world.cluster.version
     feed.offsets()
     feed.groups()
+    this.#judge()
   }
 
   async #getsTurn(broker: number): Promise<boolean> {

@@ -14,8 +14,11 @@ export class World {
   readonly #events: TimedEvent[]
 
   /** Without `volumeBytes`, the volumes never fill. */
-  constructor(month: Month, volumeBytes = Infinity) {
-    this.cluster = createCluster({ setup: { ...setupOf(month), volumeBytes }, acts: [] })
+  constructor(month: Month, volumeBytes?: number) {
+    this.cluster = createCluster({
+      setup: { ...setupOf(month), ...(volumeBytes !== undefined && { volumeBytes }) },
+      acts: [],
+    })
     this.#events = month.workloads.flatMap(({ events = [] }) => events)
     this.#events.sort((a, b) => a.at - b.at).reverse()
     step(this.cluster, warmUpMs)
