@@ -6,6 +6,8 @@
 export const bounds = {
   /** Time to detect a broker's exit. Its port refuses the next probe, so no deadline has to pass. */
   exitMs: 1_000,
+  /** Time until a flood pages: the 6 minutes of a trend, a poll of the disks, and the alert's wait. */
+  diskTrendMs: 480_000,
   /**
    * Time to detect that a broker responds again. No socket event announces this, and a broker is probed once a second
    * at calm pace.

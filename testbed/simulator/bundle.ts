@@ -46,11 +46,15 @@ export async function runBundled(
 }
 
 /** Imports a module that plays stories on the wire. */
-export async function importOnWire<Module>(entry: string, plugins: readonly Plugin[] = []): Promise<Module> {
+export function importOnWire<Module>(entry: string, plugins: readonly Plugin[] = []): Promise<Module> {
+  return importBundled(entry, [onWire, ...plugins])
+}
+
+export async function importBundled<Module>(entry: string, plugins: readonly Plugin[]): Promise<Module> {
   const directory = mkdtempSync(join(tmpdir(), 'simulator-'))
   try {
     const file = join(directory, 'module.mjs')
-    await bundle(entry, file, [onWire, ...plugins])
+    await bundle(entry, file, plugins)
     return (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Module
   } finally {
     rmSync(directory, { recursive: true })

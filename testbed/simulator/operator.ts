@@ -14,6 +14,7 @@ import {
 } from './kafka/faults.ts'
 import { emptyDisk, isOperation, operate } from './kafka/operations.ts'
 import { isWireFault } from './kafka/request-faults.ts'
+import { flood } from './kafka/volumes.ts'
 import { acceptingFragile, questionAbout, questionsFor, type Question } from './questions.ts'
 import type { Act, BrokerAction, Servers } from './story.ts'
 import type { Truth } from './truth.ts'
@@ -65,6 +66,7 @@ export class Operator {
       brokerOf(cluster, act.broker).linesMissedUntil = cluster.now + act.seconds * stepMs
     else if ('broker' in act) actOnBroker(cluster, act.do, act.broker)
     else if ('voter' in act) setVoter(cluster, act.voter, act.do === 'start-voter')
+    else if (act.do === 'flood') flood(cluster, act.topic, act.bytesPerSecond)
     else if (act.do === 'set-min-isr') setMinIsr(cluster, act.topic, act.minIsr)
     else if (act.do === 'roll')
       this.#waiting = act.brokers.map((id) => ({

@@ -138,6 +138,8 @@ export type Act =
   | { readonly do: 'block-link'; readonly broker: number; readonly leader: number }
   /** `voter` is 1, 2 or 3. On a combined node, this is the broker with the same number. */
   | { readonly do: 'kill-voter' | 'start-voter'; readonly voter: number }
+  /** A runaway producer writes to the topic, until `heal`. Only a setup with `volumeBytes` has volumes that fill. */
+  | { readonly do: 'flood'; readonly topic: string; readonly bytesPerSecond: number }
   | { readonly do: 'set-min-isr'; readonly topic: string; readonly minIsr: number }
   /** Restarts these brokers in order, each as soon as may-stop grants its turn. */
   | {

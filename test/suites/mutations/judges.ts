@@ -2,8 +2,10 @@
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { importOnWire } from '../../../testbed/simulator/bundle.ts'
+import { importBundled, importOnWire } from '../../../testbed/simulator/bundle.ts'
 import { kindOf, kinds } from '../../../testbed/simulator/draws.ts'
+import { drawMonth } from '../../../testbed/simulator/months/draw.ts'
+import * as months from '../../../testbed/simulator/months/play.ts'
 import { stopStories } from '../../../testbed/simulator/stop-stories.ts'
 import type { Story } from '../../../testbed/simulator/story.ts'
 import type * as Suite from '../../../testbed/simulator/suite.ts'
@@ -111,6 +113,22 @@ export const randomStories: Judge = {
       const signature = await play(kinds[kindOf(seed)].draw(seed))
       const cost = `${(cpuSeconds() - before).toFixed(0)} s of CPU`
       if (signature !== undefined) return `${signature} (--kind ${kindOf(seed)} --trace ${seed}, after ${cost})`
+    }
+    return undefined
+  },
+}
+
+/** Searches healthy months as `simulate --months` does, for a page that the same month does not have without the bug. */
+export const healthyMonths: Judge = {
+  suite: 'simulator',
+  async run(plant, trial) {
+    const planted = await importBundled<typeof months>('months/play.ts', [planting(plant)])
+    const before = cpuSeconds()
+    for (let { seed } = trial; cpuSeconds() - before < trial.cpuSeconds; seed++) {
+      const [page] = (await planted.playMonth(drawMonth(seed))).pages
+      const cost = `${(cpuSeconds() - before).toFixed(0)} s of CPU`
+      if (page !== undefined && (await months.playMonth(drawMonth(seed))).pages.length === 0)
+        return `${page.name} (--months 1 --seed ${seed}, after ${cost})`
     }
     return undefined
   },

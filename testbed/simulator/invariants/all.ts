@@ -9,6 +9,7 @@ import {
   incidentsAgreeWithClient,
 } from './durations.ts'
 import { reportsInventNoEnding } from './ending.ts'
+import { pageComesBeforeFullVolume, yesOutlastsVolumes } from './full-volumes.ts'
 import { deadBrokerIsShown, fewHandlersAreHeld, slowBrokerIsRead, valuesReturnAfterRepair } from './gate.ts'
 import {
   alertComesWhenWritesFail,
@@ -101,4 +102,6 @@ export const invariants: readonly Invariant[] = [
   { number: 15, check: deadBrokerIsShown, isCheap: true, sight: 'allows', graceMs: bounds.exitMs },
   { number: 14, check: consumersAreJudgedRight, isCheap: true, sight: 'allows' },
   { number: 14, check: lagIsTrue, isCheap: true, sight: 'allows' },
+  { number: 16, check: yesOutlastsVolumes },
+  { number: 16, check: pageComesBeforeFullVolume },
 ]

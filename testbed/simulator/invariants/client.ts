@@ -8,6 +8,8 @@ import type { Moment } from './invariant.ts'
 /** Since when nothing justifies bad news. */
 export function healthySince(truth: Truth): number {
   const { failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil, exitedAt, sight, cluster } = truth
+  // A volume that is about to be full pages while the clients are still served.
+  if (cluster.floodSince !== undefined) return Infinity
   const recoveredAt = Math.max(failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil)
   const since = Math.max(recoveredAt + bounds.recoveryMs, exitedAt + bounds.stopMs)
   // Only a fact ends bad news, and that fact may be missing. The canary is a client whose own requests have failed.

@@ -142,6 +142,8 @@ export interface Cluster {
   isCanaryWriting: boolean
   /** The exporter cannot read the partitions until this time. */
   metadataDelayedUntil: number
+  /** When the current flood began. */
+  floodSince?: number | undefined
   /** When the exporter's process started. */
   watchedSince: number
   /** What the brokers have logged about their processes. Kept only if the exporter follows the logs. */

@@ -11,6 +11,7 @@ import {
   type LinkFailure,
 } from './cluster.ts'
 import { beginEpoch, isActive, setProcess } from './step.ts'
+import { flood } from './volumes.ts'
 
 export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number): void {
   const broker = brokerOf(cluster, id)
@@ -140,6 +141,7 @@ export function heal(cluster: Cluster): void {
     repairNetwork(cluster, broker.id)
     actOnBroker(cluster, 'start', broker.id)
   }
+  if (cluster.floodSince !== undefined) for (const { name } of cluster.setup.topics) flood(cluster, name, 0)
   for (const voter of cluster.voters) voter.hidden = undefined
   cluster.voters.forEach((_, i) => setVoter(cluster, i + 1, true))
 }

@@ -66,7 +66,8 @@ export function brokersWithFullVolume(cluster: Cluster): readonly Broker[] {
 }
 
 /** A runaway producer writes this much to the topic, until another call ends the flood with a rate of 0. */
-export function flood({ partitions }: Cluster, topic: string, floodBytesPerSecond: number): void {
-  for (const partition of partitions)
+export function flood(cluster: Cluster, topic: string, floodBytesPerSecond: number): void {
+  cluster.floodSince = floodBytesPerSecond > 0 ? cluster.now : undefined
+  for (const partition of cluster.partitions)
     if (partition.topic === topic) partition.producers = { ...partition.producers, floodBytesPerSecond }
 }
