@@ -64,6 +64,11 @@ export class CanaryWriter {
   #isRunning = false
   #isClosed = false
   #isWithheld = false
+  /**
+   * Whether a partition's growth may free the lane of an unanswered write. That is allowed once until a write is
+   * acknowledged, because another exporter may have appended the records while each of these writes keeps a handler.
+   */
+  #mayRelease = true
   /** When the last attempt began. All times are in `mono` ms. */
   #startedAt = -Infinity
   #pause: (WriteObstacle & { readonly until: number }) | undefined
@@ -133,7 +138,10 @@ export class CanaryWriter {
 
   async #write(task: Writes, now: Instant): Promise<void> {
     const connection = this.#connectionTo(task.broker)
-    if (this.#hasAppendedSince(connection.unansweredSince, task)) connection.release()
+    if (this.#hasAppendedSince(connection.unansweredSince, task) && this.#mayRelease) {
+      this.#mayRelease = false
+      connection.release()
+    }
     const obstacle = this.#obstacle(connection, task, now)
     if (obstacle !== undefined) {
       this.#record([skipped(obstacle, now)])
@@ -150,6 +158,7 @@ export class CanaryWriter {
       throttleTimeMs = 0,
     } = await attemptWrite({ ...this.#setup, deadlines }, connection, task.partitions)
     this.#isWithheld = isWithheld
+    this.#mayRelease ||= attempt.acknowledgement !== undefined
     if (this.#isClosed || isWithheld) return
     const { partition, error, detail = '' } = attempt
     const endedAt = this.#setup.clock().mono
