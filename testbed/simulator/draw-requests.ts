@@ -22,7 +22,7 @@ const apis: readonly Requests[] = [
 /** These wait for the controller without a handler, and block one only in an authorizer. */
 const forwarded: readonly Requests[] = ['DescribeQuorum', 'ListPartitionReassignments']
 const drawRequests = (random: Prng): Requests =>
-  random.pick(random.chance(0.5) ? groupsOfRequests : [...apis, ...forwarded])
+  random.pick(random.chance(0.65) ? groupsOfRequests : [...apis, ...forwarded])
 const drawDelay = (random: Prng): number => random.pick([500, 1_200, 2_000, 3_500, 6_000, 6_000, 12_000])
 
 const loss: Draw = (random, brokers) => [
@@ -30,8 +30,8 @@ const loss: Draw = (random, brokers) => [
     do: 'lose-requests',
     brokers,
     requests: drawRequests(random),
-    ...(random.chance(0.6) && { closesAfterMs: random.pick([0, 2_000, 2_000, 2_000]) }),
-    ...(random.chance(0.2) && { times: random.integer(1, 2) }),
+    ...(random.chance(0.7) && { closesAfterMs: random.pick([0, 2_000, 2_000, 2_000, 2_000]) }),
+    ...(random.chance(0.1) && { times: random.integer(1, 2) }),
   },
 ]
 
@@ -91,7 +91,7 @@ function drawing(first: readonly Draw[], later: readonly Draw[], longShare: numb
     const ids = Array.from({ length: setup.brokers }, (_, i) => i + 1)
     const isLong = random.chance(longShare)
     const draws = [first, ...Array.from({ length: random.pick(isLong ? [0, 0, 1] : [0, 1, 1, 1, 2]) }, () => later)]
-    const firstTarget = random.chance(0.4) ? ids : [random.pick(ids)]
+    const firstTarget = random.chance(0.5) ? ids : [random.pick(ids)]
     const faults = (random.chance(0.85) ? draws : draws.toReversed()).flatMap((kinds, i) => {
       const after = i === 0 ? random.integer(5, 12) : random.pick([3, 20, 45, 45]) + random.below(10)
       const acts = random.pick(kinds)(random, i === 0 || random.chance(0.4) ? firstTarget : [random.pick(ids)], setup)

@@ -34,14 +34,14 @@ export const kinds = {
     weight: 1,
   },
   recurring: { about: 'a fault that comes and goes, or work that resembles one', draw: drawRecurring, weight: 1 },
-  slow: { about: 'slow brokers, and then another fault', draw: consumed(drawSlowBrokers), weight: 0 },
+  slow: { about: 'slow brokers, and then another fault', draw: consumed(drawSlowBrokers), weight: 5 },
   disks: { about: 'a flood fills the volumes', draw: drawDisks, weight: 2 },
   requests: {
     about: "lost, slow and blocked requests, and faults of the exporter's own host",
     draw: consumed(drawRequestFaults),
-    weight: 0,
+    weight: 5,
   },
-  consumers: { about: 'twenty applications, healthy and broken, and one disturbance', draw: drawConsumers, weight: 0 },
+  consumers: { about: 'twenty applications, healthy and broken, and one disturbance', draw: drawConsumers, weight: 1 },
 } as const satisfies Readonly<Record<string, Kind>>
 
 export type KindName = keyof typeof kinds

@@ -10,11 +10,17 @@ function story(mode: Setup['mode'], faults: readonly TimedAct[], seconds: number
   }
 }
 
-const verySlow = story('kraft', [{ after: 15, do: 'slow-requests', brokers: [3], requests: 'all', ms: 12_000 }], 160)
+const withCanary = ({ setup, acts }: Story): Story => ({ setup: { ...setup, canary: true }, acts })
 
 export const requestStories: Readonly<Record<string, Story>> = {
   /** The canary's missed deadlines from before the slowness was measured made the status critical for minutes. */
-  'canary-through-slow-broker': { ...verySlow, setup: { ...verySlow.setup, canary: true } },
+  'canary-through-slow-broker': withCanary(
+    story('kraft', [{ after: 15, do: 'slow-requests', brokers: [3], requests: 'all', ms: 12_000 }], 160),
+  ),
+  /** Another writer's records counted as the canary's own, so it wrote again until it held all eight handlers. */
+  'canary-writes-are-blocked': withCanary(
+    story('kraft', [{ after: 8, do: 'block-requests', brokers: [1], requests: 'Produce' }], 60),
+  ),
   /** The exporter stayed blind after the fault. */
   'proxy-closes-large-responses': story(
     'kraft',

@@ -17,18 +17,15 @@ const ofThisProcess = ({ cluster }: Truth, sent: readonly Sent[]): readonly Sent
 const isTest = ({ request }: Sent): boolean => request.api === 'Metadata' && requestedTopicCount(request) === 1
 const apisOf = (sent: readonly Sent[]): string => sent.map(({ request }) => request.api).join(', ')
 
-/** The manual allows one more each for a second fault, the test of the authorizer, and the list of reassignments. */
+/** The manual allows one more each for a second fault, the authorizer's test, the reassignments and the canary. */
 export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Objection> {
   // A proxy's timeout only closes the connections of the requests that another fault has blocked.
   const faults =
     truth.sight.faults.filter((fault) => fault.do !== 'time-out-requests').length + truth.chronicle.injections.length
   for (const { broker, holding } of brokers) {
     const held = ofThisProcess(truth, holding).filter(({ request }) => isAmong('all-but-probes', request))
-    const extras = [
-      faults > 1,
-      held.some(isTest),
-      held.some(({ request }) => request.api === 'ListPartitionReassignments'),
-    ]
+    const has = (api: string): boolean => held.some(({ request }) => request.api === api)
+    const extras = [faults > 1, held.some(isTest), has('ListPartitionReassignments'), has('Produce')]
     const limit = bounds.handlers + extras.filter(Boolean).length
     if (held.length > limit) yield ['too many handlers are held', `broker ${broker.id}: ${apisOf(held)}`]
   }
@@ -83,7 +80,9 @@ export function isSettled(truth: Truth, exporter: Exporter, brokers: readonly Br
 }
 
 const closesMetadata = (fault: WireFault): boolean =>
-  fault.do === 'lose-requests' && fault.closesAfterMs !== undefined && fault.requests.startsWith('all')
+  fault.do === 'lose-requests' &&
+  fault.closesAfterMs !== undefined &&
+  (fault.requests.startsWith('all') || fault.requests === 'Metadata')
 
 export function* valuesReturnAfterRepair({ truth, outputs, brokers }: Moment): Iterable<Objection> {
   const { sight, cluster } = truth
