@@ -233,6 +233,7 @@ export class IncidentRecorder {
   restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined, downtime = noDowntime): void {
     this.#finished = finished.slice(-maxIncidentRecords)
     this.#downtime = downtime
+    this.availability.read(downtime)
     this.#resume(progress)
     // The file lacked a valid record of downtime, so the impact until then is not known.
     const { from = 0, until = 0 } = this.#draft?.interval ?? {}

@@ -12,6 +12,12 @@ describe('on a cluster', () => {
     for (const topic of ['orders', 'logs']) expect(msOf(topic)).toBe((cluster.truth.get(topic) ?? 0) * 1_000)
   })
 
+  it("keeps an open outage through the exporter's restart, also before the first poll", async () => {
+    const cluster = watchedCluster().kill(1).pass(30).kill(2).pass(40)
+    await cluster.restartExporter(() => undefined)
+    expect(cluster.log.recorder.availability.report('orders')?.topics[0]?.unwritableMs).toBe(57_000)
+  })
+
   it('counts a time in which only the exporter was cut off as not observed', () => {
     const cluster = watchedCluster()
     const orders = () => cluster.log.recorder.availability.report('orders')?.topics[0]
