@@ -12,5 +12,9 @@ export function addressText({ host, port }: Address): string {
 /** The inverse of `addressText`. */
 export function parseAddressText(text: string): Address {
   const colon = text.lastIndexOf(':')
-  return { host: text.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(text.slice(colon + 1)) }
+  const host = text.slice(0, colon)
+  return {
+    host: host.startsWith('[') && host.endsWith(']') ? host.slice(1, -1) : host,
+    port: Number(text.slice(colon + 1)),
+  }
 }
