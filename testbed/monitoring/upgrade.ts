@@ -16,7 +16,7 @@ import { DEADLINE_MS, print, startSite, type Release, type Site } from './upgrad
 
 const HELP = `npm run trial -- upgrade --from DIR [--by-steps] [--rollback] [--plain] [--local-logs]
 
-DIR is a built checkout of 1.8.0. By default only the exporter is replaced: it keeps its flags and its state file, and the earlier
+DIR is a built checkout of 2.0.0. By default only the exporter is replaced: it keeps its flags and its state file, and the earlier
 full rules, Alertmanager file, dashboards and sidecars stay in use. Takes about 10 minutes.
 
   --by-steps    follows the changelog: loads the new rules first, checks the settings, and replaces sidecars and dashboards
@@ -33,7 +33,7 @@ const SETTLE_MS = 45_000
 const FULL_RULES = 'alerts/kafka-ha.rules.yaml'
 const CURRENT: Release = { checkout: dirname(dirname(BUILT)), rules: FULL_RULES }
 const OUTAGE = ['KafkaPartitionsLeaderless', 'KafkaPartitionsUnderMinIsr']
-/** With this alert, the earlier full rules report that they do not fit the exporter. */
+/** With this alert, the rules report that they do not fit the exporter. */
 const MISMATCH = 'KafkaHaNoDecisions'
 
 /**
@@ -77,7 +77,7 @@ async function queriesWithData(prometheus: string, queries: readonly string[]): 
 async function answersOf(site: Site): Promise<string> {
   const { level, nextSteps } = status.parse(await site.json('/api/v1/status'))
   const critical = (await activeAlerts(site.prometheus)).filter(
-    ({ state, labels }) => state === 'firing' && labels['severity'] === 'critical' && labels['alertname'] !== MISMATCH,
+    ({ state, labels }) => state === 'firing' && labels['severity'] === 'critical',
   )
   return JSON.stringify({
     level,
@@ -135,7 +135,7 @@ async function endOutage(cluster: Cluster, site: Site): Promise<void> {
   find(...OUTAGE.filter((name) => resolved.includes(name)).map((name) => `${name} resolved during the outage`))
   print('start brokers 2 and 3')
   await Promise.all([cluster.act('start', 'kafka2'), cluster.act('start', 'kafka3')])
-  await expectSoon('the end of every page', () => unresolvedPages(site).every((name) => name === MISMATCH))
+  await expectSoon('the end of every page', () => unresolvedPages(site).length === 0)
   const { incidents: all } = incidents.parse(await site.json('/api/v1/incidents'))
   if (all.length !== 1 || all[0]?.until === null) find(`not one finished incident: ${JSON.stringify(all)}`)
   // The key of an incident depends on the route's matchers, so a changed route leaves the earlier incident open.
@@ -199,12 +199,9 @@ async function play(cluster: Cluster, site: Site, { earlier, directory, isByStep
 
   await moveTo('upgrade', CURRENT)
   await loseQuorum(cluster, site)
-  const hasMismatchPaged = (): boolean => pagesOf(site).some(({ firing }) => namesOf(firing).includes(MISMATCH))
-  const isMismatched = !isBySteps && earlier.rules === FULL_RULES
-  if (isMismatched) await expectSoon(`the page ${MISMATCH}`, hasMismatchPaged)
   if (hasRollback) await moveTo('rollback', earlier)
   await endOutage(cluster, site)
-  if (!isMismatched && hasMismatchPaged()) find(`${MISMATCH} has paged`)
+  if (pagesOf(site).some(({ firing }) => namesOf(firing).includes(MISMATCH))) find(`${MISMATCH} has paged`)
 }
 
 /** Adds a topic that will be under min ISR, and a consumer group for the state file. */
