@@ -101,7 +101,13 @@ export const invariants: readonly Invariant[] = [
   { number: 15, check: slowBrokerIsRead, isCheap: true, sight: 'allows' },
   { number: 15, check: deadBrokerIsShown, isCheap: true, sight: 'allows', graceMs: bounds.exitMs },
   { number: 14, check: consumersAreJudgedRight, isCheap: true, sight: 'allows' },
-  { number: 14, check: lagIsTrue, isCheap: true, sight: 'allows' },
+  // A lag in seconds compares the exporter's clock with the timestamps of records.
+  {
+    number: 14,
+    check: (moment) => (moment.truth.sight.hasClockStepped ? [] : lagIsTrue(moment)),
+    isCheap: true,
+    sight: 'allows',
+  },
   { number: 16, check: yesOutlastsVolumes },
   { number: 16, check: pageComesBeforeFullVolume },
 ]

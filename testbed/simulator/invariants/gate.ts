@@ -17,7 +17,7 @@ const ofThisProcess = ({ cluster }: Truth, sent: readonly Sent[]): readonly Sent
 const isTest = ({ request }: Sent): boolean => request.api === 'Metadata' && requestedTopicCount(request) === 1
 const apisOf = (sent: readonly Sent[]): string => sent.map(({ request }) => request.api).join(', ')
 
-/** The manual allows one more each for a second fault, the authorizer's test, the reassignments and the canary. */
+/** The manual allows one more each for a second fault or a late request for topics, the authorizer's test, the reassignments and the canary. */
 export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Objection> {
   // A proxy's timeout only closes the connections of the requests that another fault has blocked.
   const faults =
@@ -25,7 +25,13 @@ export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Object
   for (const { broker, holding } of brokers) {
     const held = ofThisProcess(truth, holding).filter(({ request }) => isAmong('all-but-probes', request))
     const has = (api: string): boolean => held.some(({ request }) => request.api === api)
-    const extras = [faults > 1, held.some(isTest), has('ListPartitionReassignments'), has('Produce')]
+    const isMetadataFourth = has('Metadata') && new Set(held.map(({ request }) => request.api)).size > bounds.handlers
+    const extras = [
+      faults > 1 || isMetadataFourth,
+      held.some(isTest),
+      has('ListPartitionReassignments'),
+      has('Produce'),
+    ]
     const limit = bounds.handlers + extras.filter(Boolean).length
     if (held.length > limit) yield ['too many handlers are held', `broker ${broker.id}: ${apisOf(held)}`]
   }
