@@ -68,7 +68,7 @@ export class AvailabilityRecorder {
   /** The record's `observedMs` at the last judgement. undefined before this process's first. */
   #observedMs: number | undefined
   /** The counters leave out the downtime before this time, which belongs to an earlier process. */
-  #countsFrom = 0
+  #countsFrom = Infinity
   /** `now` is the observed time up to which the unproven topics have been posted. */
   #soFar: ObservedSoFar = { atStart: 0, now: 0 }
   #unproven = noUnprovenTopics

@@ -270,6 +270,8 @@ export class IncidentRecorder {
     this.#steadySince ??= state.at.mono
     for (const step of this.#clock.newSteps(state)) {
       this.#downtime = this.#isRunning ? shiftDowntime(this.#downtime, step) : state.downtime
+      // The store has already shifted a restored record, so it does not match the saved days until they have moved too.
+      if (!this.#isRunning) this.availability.read(noDowntime)
       this.availability.shift(step)
       this.#shift(step)
       this.#steadySince = state.at.mono

@@ -87,7 +87,7 @@ function savedOf(first: z.infer<typeof calendarRow>, rows: z.infer<typeof topicR
       observedMs,
       days,
       hidTopicsAt,
-      postedUntil,
+      postedUntil: Math.min(postedUntil, wall),
     },
     cluster: { appearedAt: cluster.appearedAt, isInternal: false, days: daysOf(cluster) },
     topics: rows.map((row) => {

@@ -17,6 +17,8 @@ import { confirmations } from '../../engine/records/failovers.ts'
 import { amount, objectOf, savedTime as time } from '../../model/helpers/schemas.ts'
 
 const maxNamesInRow = 1_000
+/** How far the record can be ahead of the file's time, after the clock was set back by too little to notice. */
+const maxAheadMs = 60_000
 /** Far more than the partitions of any cluster take. */
 const maxKeyBytes = 64 * 1024 * 1024
 
@@ -71,9 +73,12 @@ export function* downtimeRows(record: DowntimeRecord): Generator<object> {
 }
 
 /** undefined if the part is missing or invalid. The rest of the file is still used then. */
-export function downtimeOf(part: unknown): DowntimeRecord | undefined {
+export function downtimeOf(part: unknown, writtenAt: number): DowntimeRecord | undefined {
   try {
     const [first, ...others] = z.array(z.unknown()).parse(part)
+    const times = head.parse(first)
+    // The record's time never goes back, so a time in the future would stop it.
+    if (Math.max(times.keptFrom, times.knownAt, times.judgedAt) > writtenAt + maxAheadMs) return undefined
     const found = rows.parse(others)
     const subjects = found.flatMap((row) =>
       'names' in row ? row.names.map((name, i) => ({ name, isInternal: row.internal.includes(i) })) : [],
@@ -81,7 +86,7 @@ export function downtimeOf(part: unknown): DowntimeRecord | undefined {
     const periods = found.flatMap((row) => ('keys' in row ? { ...row, keys: keysOf(row.keys) } : []))
     if (!periods.every(({ keys }) => subjectOf(keys.at(-1) ?? Infinity) < subjects.length)) return undefined
     return {
-      ...head.parse(first),
+      ...times,
       subjects,
       open: periods.filter(({ until }) => until === undefined),
       closed: periods.filter(({ until }) => until !== undefined),

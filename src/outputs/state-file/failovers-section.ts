@@ -99,7 +99,7 @@ export function failoverSection(store: Store): Section {
       const known = records.flatMap((row) => record.safeParse(row).data ?? [])
       // A release that does not know the part copies it unchanged, so that it no longer matches the rest of the file.
       const isOutdated = isObject(found['keptSince']) && 'downtime' in found['keptSince']
-      const downtime = isOutdated ? undefined : downtimeOf(found['downtime'])
+      const downtime = isOutdated ? undefined : downtimeOf(found['downtime'], writtenAt)
       const resumed = known.map((each) => ({
         ...each,
         ...(each.until === undefined && { hasGap: true }),

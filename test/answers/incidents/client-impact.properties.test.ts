@@ -157,7 +157,7 @@ describe('the impact', () => {
   it('is the same after the state file, and after the system clock is set', async () => {
     const property = fc.property(phases, fc.integer({ min: -86_400_000, max: 86_400_000 }), (all, byMs) => {
       const saved: unknown = JSON.parse(JSON.stringify([...downtimeRows(shiftDowntime(recorded(all), { byMs }))]))
-      expect(figuresOf(impactOf(downtimeOf(saved) ?? noDowntime, always, []))).toEqual(expectedFigures(all))
+      expect(figuresOf(impactOf(downtimeOf(saved, Infinity) ?? noDowntime, always, []))).toEqual(expectedFigures(all))
     })
     await fc.assert(property, runs(60))
   })

@@ -95,11 +95,18 @@ describe('all figures agree', () => {
     expect(figuresOf(cluster)).toEqual(all(cluster.truth.get('orders') ?? 0))
   })
 
-  it('that an outage is a lower bound as soon as a restarted exporter has judged', async () => {
+  it('on an outage before a restarted exporter has heard from Kafka, and call it a lower bound', async () => {
     const cluster = stopped()
     await cluster.restartExporter(() => cluster.pause(5))
     cluster.store.tick(0)
     expect(cluster.incidents).toMatchObject([{ isLowerBound: true }])
+    expect(figuresOf(cluster)).toEqual(all(20))
+  })
+
+  it('after a restart with a system clock that is behind', async () => {
+    const cluster = stopped().pass(60)
+    await cluster.restartExporter(() => cluster.store.setClock(-3_600_000))
+    expect(figuresOf(cluster.pass(20).start(1, 2).pass(130))).toEqual(all(cluster.truth.get('orders') ?? 0))
   })
 
   it('after the system clock was set during the outage', () => {
@@ -112,6 +119,7 @@ describe('all figures agree', () => {
 describe('a state file without a valid record of downtime', () => {
   it.each<[why: string, change: object]>([
     ['is damaged', { downtime: [{ keptFrom: 0, knownAt: 0, judgedAt: 0, fingerprint: 0 }, { keys: '?' }] }],
+    ['lies in the future', { downtime: [{ keptFrom: 0, knownAt: 0, judgedAt: Date.UTC(2100, 0), fingerprint: 0 }] }],
     ['was only copied by an earlier release', { keptSince: { downtime: 0 } }],
   ])('marks the impact as a lower bound if the record %s', async (_, change) => {
     const cluster = stopped()
