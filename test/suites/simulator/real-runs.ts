@@ -98,8 +98,8 @@ export const pairs: Readonly<Record<string, Pair>> = {
   },
   'a paused broker': ofTrial('pause', [[15, ...on('pause', VICTIM)], [75, heal], [95, end]]),
   'recurring pauses': ofTrial('pauses', [
-    ...[15, 35, 55, 75, 95].flatMap((second): Script => [[second, ...on('pause', VICTIM)], [second + 6, ...on('start', VICTIM)]]),
-    [230, end],
+    ...[15, 35, 55, 75, 95, 115, 135].flatMap((second): Script => [[second, ...on('pause', VICTIM)], [second + 6, ...on('start', VICTIM)]]),
+    [270, end],
   ]),
   'an overloaded broker': ofTrial('overload', [[15, { do: 'slow-requests', brokers: [VICTIM], requests: 'all', ms: 2_500 }], [85, heal], [100, end]]),
   'a slow authorizer': ofTrial('slow-authorizer', [[15, { do: 'slow-authorizer', brokers: [1, 2, 3], requests: 'all-topics', ms: 1_000, topics: 2 }], [85, heal], [100, end]]),

@@ -48,11 +48,12 @@ export const cases = {
     alerts: ['KafkaBrokerDown 2'],
   },
   pauses: {
-    about: 'it is paused for 6 s in every 20, five times',
+    about: 'it is paused for 6 s in every 20, seven times',
     async play(site) {
-      for (let count = 0; count < 5; count++) await pause(site, 6).then(() => seconds(14))
+      // Five would add up to exactly the 30 s from which a broker is unstable.
+      for (let count = 0; count < 7; count++) await pause(site, 6).then(() => seconds(14))
     },
-    alerts: ['KafkaAcksAllWritesUnstable'],
+    alerts: ['KafkaBrokerUnstable 2'],
   },
   overload: {
     about: 'other clients keep its handlers busy for 70 s, so that each request waits 2.5 s',

@@ -9,7 +9,7 @@ import { play } from './play.ts'
 const named = new Map<string, Case>(Object.entries(cases))
 
 const HELP = `Plays a fault on broker 2 of a real cluster. Exits with 1 unless exactly the expected alerts fire, in their order, and
-the status is OK with fresh offsets after the repair. Each case takes 2 to 4 minutes.
+the status is OK with fresh offsets after the repair. Each case takes 2 to 6 minutes.
 
   npm run trial -- faults CASE... [--kafka VERSION]
 
