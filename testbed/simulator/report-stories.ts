@@ -2,6 +2,15 @@
 import type { Story } from './story.ts'
 
 export const reportStories: Readonly<Record<string, Story>> = {
+  /** The controller was known to run, and the report still said that no controller had been able to act. */
+  'only-the-exporter-cannot-reach-the-controller': {
+    setup: { mode: 'zookeeper', brokers: 3, topics: [{ name: 'orders', replicas: '123 231 312', minIsr: 2 }] },
+    acts: [
+      { after: 6, do: 'hide', broker: 1 },
+      { after: 39, do: 'kill', broker: 3 },
+      { after: 10, do: 'wait' },
+    ],
+  },
   /** The new exporter had not read the killed broker's timeout of 6 s, assumed 18 s, and reported a clean stop. */
   'short-session-expires-after-a-restart-of-the-exporter': {
     setup: {

@@ -11,6 +11,7 @@ import { isAddressRight } from '../../engine/tracking/faults/setup.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { isRunningUnreachable } from '../../engine/subjects/brokers/brokers.ts'
 import { workedAgain, type FaultOccurrence, type OriginRow } from '../../wording/cause-traits.ts'
 import { unstableServers, type UnstableServer } from '../../engine/tracking/faults/unstable.ts'
 import { wallOf } from '../../model/time/instant.ts'
@@ -65,6 +66,10 @@ const isKnownFalse =
   (kind: 'quorum_lost' | 'controller_down') =>
   (situation: Situation): boolean =>
     faultsOf(situation, [kind]).every(({ since }) => since === undefined)
+
+/** Whether Kafka shows that the controller runs. Its failed probes were then no fault of the controller. */
+const isControllerOnlyUnreachable = ({ judgement: { controller, brokers } }: Situation): boolean =>
+  isRunningUnreachable(brokers.get(controller?.id ?? -1))
 
 /**
  * Whether an offline log directory would be seen now. One without a path was found in the metadata, so it needs no disk
@@ -186,7 +191,7 @@ const asCause = {
       kind: 'controller_down',
       evidence: 'unspecific',
       find: (situation) => (faultsOf(situation, ['controller_down', 'no_elections']).some(isHolding) ? [{}] : []),
-      isChecked: isKnownFalse('controller_down'),
+      isChecked: (situation) => isKnownFalse('controller_down')(situation) || isControllerOnlyUnreachable(situation),
       began: () => 'no controller was able to act',
       ended: () => 'a controller was able to act again',
     },
