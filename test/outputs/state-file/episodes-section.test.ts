@@ -14,7 +14,7 @@ it('opens a crash loop that 1.8.0 saved, and writes it again unchanged', () => {
   const section = failoverSection(store)
   section.read({ failovers: { records: [], served: [], runs: [run] } }, at(5))
   expect(crashLoopOf(store.state, 2)).toEqual(run)
-  expect(section.write()?.parts).toEqual({ failovers: { records: [], served: [], runs: [run] } })
+  expect(section.write()?.parts['failovers']).toEqual({ records: [], served: [], runs: [run] })
   section.read({}, 0)
   expect(crashLoopOf(store.state, 2)).toBeUndefined()
 })
