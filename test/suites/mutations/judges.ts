@@ -118,16 +118,18 @@ export const randomStories: Judge = {
   },
 }
 
-/** Searches healthy months as `simulate --months` does, for a page that the same month does not have without the bug. */
+/** Searches as `simulate --months N --days 3` does, for a page that the same days do not have without the bug. */
 export const healthyMonths: Judge = {
   suite: 'simulator',
   async run(plant, trial) {
     const planted = await importBundled<typeof months>('months/play.ts', [planting(plant)])
     const before = cpuSeconds()
     for (let { seed } = trial; cpuSeconds() - before < trial.cpuSeconds; seed++) {
-      const [page] = (await planted.playMonth(drawMonth(seed))).pages
+      const month = { ...drawMonth(seed), days: 3 }
+      const [page] = (await planted.playMonth(month)).pages
+      if (page === undefined) continue
       const cost = `${(cpuSeconds() - before).toFixed(0)} s of CPU`
-      if (page !== undefined && (await months.playMonth(drawMonth(seed))).pages.length === 0)
+      if ((await months.playMonth(month)).pages.length === 0)
         return `${page.name} (--months 1 --seed ${seed}, after ${cost})`
     }
     return undefined
