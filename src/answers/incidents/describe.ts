@@ -387,13 +387,15 @@ function uncountedImpactOf(record: IncidentRecord): readonly string[] {
 
 /**
  * Whether a note about an unstable server would put a second set of figures beside the report's own. Such a note counts
- * only a few minutes, so it gives way to the server's listed failures, and to a later note.
+ * only a few minutes, so it gives way to a later note, and a count of stops gives way to the server's listed failures.
+ * A count of pauses stays, because brief ones are not listed.
  */
 function isSuperseded(note: string, { notes, losses }: IncidentRecord): boolean {
   const serverOf = (text: string): string | undefined => instabilityNote.exec(text)?.[1]
   const server = serverOf(note)
   if (server === undefined) return false
-  const isListed = losses.filter((failure) => serverName(failure) === server).length > 1
+  const isListed =
+    note.includes(' has stopped ') && losses.filter((failure) => serverName(failure) === server).length > 1
   return isListed || notes.findLast((other) => serverOf(other) === server) !== note
 }
 

@@ -124,9 +124,7 @@ describe('a throttle', () => {
 })
 
 describe('the figures of an unstable server', () => {
-  const notes = [3, 5].map(
-    (times) => `At the last count, broker 2 was unresponsive ${times} times in 2 min, for 40 s in all.`,
-  )
+  const notes = [3, 5].map((times) => `At the last count, broker 2 has stopped ${times} times in 2 min without a turn.`)
 
   it.each([
     ['are those of its failures, if the report lists them', [crash(2, 0, 20), crash(2, 60, 80)], []],
