@@ -22,4 +22,10 @@ export const groupPlants: readonly Plant[] = [
     find: 'isAnySlow || hasRepeatedRanges',
     replace: 'false',
   },
+  {
+    name: 'a restart forgets the history of the groups',
+    file: 'src/server/cluster.ts',
+    find: 'groupSection(store, clock),',
+    replace: '',
+  },
 ]

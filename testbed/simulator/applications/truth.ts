@@ -42,6 +42,8 @@ export class ApplicationTruth {
     const isTroubled = (partition: Partition | undefined): boolean =>
       partition !== undefined &&
       (!['ok', 'rejected'].includes(partition.write) ||
+        // KIP-207: such a new leader withholds its high watermark.
+        partition.highWatermark < partition.epochStart ||
         !partition.isr.every((id) => answersExporter(cluster, brokerOf(cluster, id))))
     const home = homeOf(cluster, group.id)
     const isStalled = !isCoordinated(cluster, group.id) || home?.leader !== (this.#coordinator ?? home?.leader)

@@ -20,7 +20,7 @@ const poll = bounds.groupsPollMs / 1_000
 export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
   if (truth.applications.length === 0 || truth.cluster.now % sampleEveryMs !== 0) return
   const series = outputs.exporter.seriesOf(Object.values(families))
-  const blurSeconds = (bounds.slowRoundTrips * truth.sight.responseMs()) / 1_000
+  const blurSeconds = truth.sight.isImpaired ? truth.sight.maxAgeMs() / 1_000 : 0
   for (const { application, facts } of truth.applications) {
     const fact = facts.at(-1)
     if (fact === undefined) continue
@@ -49,7 +49,7 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
   }
 }
 
-/** The values that count as one of these true lags. `blurSeconds` is how far apart a slow broker puts the readings. */
+/** The values that count as one of these true lags. `blurSeconds` is how far apart a fault of the wire puts the readings. */
 function rangeOf(truths: readonly Lag[], unit: Unit, { setup }: Application, blurSeconds: number): [number, number] {
   const { records = 10, every = 1 } = setup.traffic ?? {}
   const amountIn = (seconds: number): number => (unit === 'seconds' ? seconds : records * Math.ceil(seconds / every))
