@@ -131,6 +131,16 @@ describe('the series of a group', () => {
       { ...last, commitSum: 330, ageS: 40 },
     ],
     [
+      'do not fall to 0 for an end offset that is newer than the lag, but older than the commit',
+      () => {
+        const store = started().tick(1_000)
+        const read = offsets(healthy, store.now.mono)
+        read.latest.set([100, 210], 1)
+        return polled(store.receives('offsets', read), 20, healthy, withoutLeader(300))
+      },
+      { ...last, commitSum: 310, ageS: 21 },
+    ],
+    [
       'are held while Kafka names a dead leader, as it does without a quorum',
       () => polled(started(), 600, healthy, withoutLeader(20)),
       { ...last, ageS: 600 },

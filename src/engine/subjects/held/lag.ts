@@ -106,7 +106,9 @@ function sameLag(committed: number, last: Lag): Lag {
 }
 
 function countLag(committed: number, last: Lag | undefined, ofPartition: End | undefined): Lag | undefined {
-  const newest = (ofPartition?.readAt ?? -Infinity) > (last?.readAt ?? -Infinity) ? ofPartition : last
+  // The end offset of a held lag has moved with the commit. A reading below it predates that commit, and would hide the lag.
+  const isNewer = last === undefined || (ofPartition && ofPartition.readAt > last.readAt && ofPartition.end >= last.end)
+  const newest = isNewer === true ? ofPartition : last
   // An end offset below the commit came from a slow leader, and is older than its response. That is no lag of 0.
   if (newest === undefined || (last === undefined && newest.end < committed)) return undefined
   // A share group's lag leaves out the records that it has finished beyond its committed offset.
