@@ -34,7 +34,9 @@ const [lagAlert, lossAlert] = ['KafkaConsumerGroupBehind', 'KafkaRecordsLost']
 const pasts = new WeakMap<ApplicationTruth, Sample[]>()
 
 export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<Objection> {
-  if (truth.cluster.now % sampleEveryMs !== 0) return
+  const { now, watchedSince } = truth.cluster
+  // A new process restores its alerts only after its first polls.
+  if (now % sampleEveryMs !== 0 || now < watchedSince + bounds.silenceMs) return
   for (const known of truth.applications) {
     const { application, facts } = known
     const fact = facts.at(-1)
@@ -205,7 +207,7 @@ function* seesSkipAtStart(look: Look): Iterable<string> {
 
 function* mustFire(name: string, since: number, look: Look): Iterable<string> {
   const { past, second, troubledAt, limit } = look
-  // A new process restores its alerts once it has read the cluster's id.
+  // While no broker responds, a new process knows neither the group nor its alert.
   if (since === Infinity || fires(name, look) || (look.isBlind && look.answer.diagnosis === 'absent')) return
   if (past.some((each) => each.second >= since && fires(name, each))) yield `broken: ${name} resolves without a fact`
   // An alert needs its cause to be seen for the whole wait, so a wait begins again after a gap.
