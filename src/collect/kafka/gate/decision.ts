@@ -33,6 +33,8 @@ export interface LaneState {
   readonly testedAt: readonly number[]
   readonly abandonedFetches: number
   readonly answeredAt: number | undefined
+  /** When a request last left the lane without a response, because it was released or its connection closed. */
+  readonly droppedAt: number
   /**
    * When the lane's queue began to wait because the exporter already occupies its limit of request handlers
    * (`maxUnanswered`).
@@ -124,7 +126,7 @@ const maxArrivalMs = 60_000
  * not cost a blocked broker a further thread.
  */
 const sameFaultMs = 60_000
-/** How long before the second repeat the lanes that have waited for it may send again. */
+/** The lanes with `canWait` may send again this long before the second repeat is due. */
 const headStartMs = 10_000
 /** The lanes whose requests take a partition's lock and can be repeated. */
 const partitionLockLanes: ReadonlySet<LaneName> = new Set(['offsets', 'disk', 'canary'])
@@ -171,7 +173,8 @@ export function isNetworkTestDue(gate: GateState, now: number): boolean {
 function decideNew(gate: GateState, lane: LaneState, now: number, isFirstRisk: boolean): GateDecision {
   const { holdsHandler, blocksWith, canWait, asksAuthorizer } = lanes[lane.name]
   const taken = gate.lanes.filter(({ isTaken }) => isTaken)
-  if (asksAuthorizer && taken.length > 0) return withhold('related_lane')
+  if (asksAuthorizer && taken.some(({ unanswered }) => lane.droppedAt >= (unanswered?.since ?? Infinity)))
+    return withhold('related_lane')
   if (!holdsHandler) return { action: 'send', reason: 'free' }
   if (taken.some(({ name }) => blocksWith?.includes(name))) return withhold('related_lane')
   // A Fetch can block a network thread, and with it the clients that share that thread.
@@ -201,8 +204,8 @@ function decideNew(gate: GateState, lane: LaneState, now: number, isFirstRisk: b
 }
 
 /**
- * Whether the last free handler is kept for the second repeat. If the network lost another request before that repeat,
- * nothing would be repeated for a day. Values that were never read do not wait.
+ * Whether the lanes with `canWait` must leave the last free handler to the second repeat. If one of their requests took
+ * that handler and was lost too, nothing would be repeated for a day. They do not wait before their first response.
  */
 function keepsHandlerForRepeat(gate: GateState, now: number): boolean {
   const hasValues = gate.lanes.some(({ name, answeredAt }) => lanes[name].canWait && answeredAt !== undefined)
@@ -211,9 +214,9 @@ function keepsHandlerForRepeat(gate: GateState, now: number): boolean {
 }
 
 /**
- * Whether the test before a renewal may be sent. An unanswered test may hold a handler, so the broker gets no other for
- * a day. The brokers of a cluster therefore take their tests 5 minutes apart, so that some are left when the fault has
- * ended. A recovery at any broker lifts both waits, within the limit of handlers.
+ * Whether the authorizer may be tested, which precedes each renewal. An unanswered test may hold a handler, so that
+ * broker is not tested again for a day. The next broker is tested only 5 minutes later, so that an untested broker is
+ * left when the fault ends. A recovery at any broker ends both waits, but a second test needs a free handler.
  */
 function mayTestAuthorizer(gate: GateState, { testedAt, unanswered }: LaneState, now: number): boolean {
   const lastAt = Math.max(...testedAt)

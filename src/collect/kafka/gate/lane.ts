@@ -118,6 +118,7 @@ export class Lane implements LaneState {
   readonly repeats: RequestRepeats
   /** When the last response arrived, in `mono` ms. */
   answeredAt: number | undefined
+  droppedAt = -Infinity
   /** When an overdue request or its repeat was last answered. */
   recoveredAt = -Infinity
   lastRecovery: Recovery | undefined
@@ -308,6 +309,7 @@ export class Lane implements LaneState {
   release(): void {
     const sender = this.#sent[0]?.sender
     if (sender === undefined) return
+    this.droppedAt = this.#now
     for (const entry of this.#sent.splice(0)) entry.settle(closedByExporter)
     this.repeats.forget()
     this.connection.disconnect()
@@ -524,6 +526,7 @@ export class Lane implements LaneState {
       this.#failQueued({ failure })
       return
     }
+    this.droppedAt = now
     this.repeats.forget()
     this.#goOn()
   }

@@ -38,8 +38,8 @@ export interface LaneTraits {
    */
   readonly blocksWith?: readonly LaneName[]
   /**
-   * For a lane that holds no handler: a handler first asks the authorizer. So while another lane is taken, each of these
-   * requests might leave a handler in a hung authorizer, and none is sent.
+   * The lane's requests wait without a handler, but a handler first asks the authorizer. If one gets no response while
+   * another lane is taken, the authorizer may hang. No more are then sent until that other lane is free.
    */
   readonly asksAuthorizer?: true
   /** The lane's values rarely change, so its requests wait while a repeat needs the last free request handler. */

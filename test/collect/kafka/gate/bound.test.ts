@@ -294,6 +294,21 @@ describe('through an hour', () => {
     },
   )
 
+  it.each([
+    ['3.9 with ZooKeeper', callOf('ListPartitionReassignments')],
+    ['4.2', shareOffsets],
+  ] as const)(
+    'a hung disk of Kafka %s withholds no request that only asks the authorizer (%#)',
+    async (release, call) => {
+      const blocked = [callOf('DescribeLogDirs')]
+      const { cluster, broker } = await blockedAt(blocked, release)
+      await cluster.ask(broker, callOf('DescribeLogDirs'))
+      await cluster.pass(30)
+      expect(broker.gate.unanswered).toHaveLength(1)
+      expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
+    },
+  )
+
   it.each(named(forwarded))('an unanswered %s is repeated only after the broker has expired it', async (_, call) => {
     const { cluster, broker } = await blockedAt([], '4.2')
     // A broker starts to process only the first request of each connection, so only that request's time is recorded.
