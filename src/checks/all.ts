@@ -68,7 +68,7 @@ export function configMistakesOf(situation: Watched): readonly Wording[] {
 }
 
 /**
- * Adds the checks' kinds of fault to a table of the core. Each comes before the kind that it names for this `order`, or
+ * Adds the checks' kinds of fault to a table of the core. Each goes before the core's kind in its `before[order]`, or
  * else before `usual`. `rowOf` returns undefined for a kind that the table does not need.
  */
 export function withCheckRows<Row>(

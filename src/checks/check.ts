@@ -50,8 +50,8 @@ interface Detected<Detail> extends Pick<DetectedRow, 'severity' | 'forStop' | 'r
     freeSpace?(detail: Detail, situation: Situation): readonly FreeSpace[]
   }
   /**
-   * The kinds of the core that this kind precedes: in the table of faults, which orders the alerts and the reasons
-   * against a stop, and among the findings of one severity. By default it follows what affects clients or redundancy.
+   * The core's kind before which this kind is listed. `fault` orders the alerts and the reasons against a stop, and
+   * `finding` the findings of one severity. By default, this kind follows those that affect clients or redundancy.
    */
   readonly before?: { readonly fault?: string; readonly finding?: string }
 }

@@ -19,7 +19,10 @@ export class ReportBatch {
   readonly #expected: () => number
   #batch: Batch | undefined
 
-  /** `expected` counts the sources that are polling, or will begin within `maxWaitMs`. */
+  /**
+   * `expected` returns how many reports a full batch has: one for each source that is polling, or will begin within
+   * `maxWaitMs`. A source counts as polling until its report is judged.
+   */
   constructor(accept: (reports: readonly Report[]) => void, expected: () => number) {
     this.#accept = accept
     this.#expected = expected

@@ -10,7 +10,7 @@ const compared =
 export const comparedSeriesIn = (exposition: string): Snapshot['series'] =>
   Object.fromEntries(exposition.matchAll(compared).map(([, series = '', value]) => [series, Number(value)]))
 
-/** Has no sentences or times, so that it stays the same while the cluster does. */
+/** The status as figures, with the series. It has no sentences or times, so it changes only if the cluster does. */
 export function snapshotOf(
   { level, partitions, margin, quorums, nodes }: Status,
   series: Snapshot['series'],

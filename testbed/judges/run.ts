@@ -13,8 +13,9 @@ export interface Claim extends Period {
 }
 
 export interface Reading extends Claim {
-  /** Either is undefined if this reading does not show it. */
+  /** The level of the status. Undefined if this reading has none. */
   readonly level?: string | undefined
+  /** Whether the summary says "Serving". Undefined if this reading has no summary. */
   readonly saysServing?: boolean | undefined
 }
 
@@ -71,7 +72,7 @@ export interface Run {
   readonly grounds: Readonly<Record<Ground, readonly Period[]>>
   /** Why bad news without a ground may still be true. */
   readonly doubtAbout?: (news: Period, ground: Ground) => Doubt
-  /** `noticeable` has the times at which the exporter must have known of the failure. */
+  /** The failures of clients. `noticeable` has the times at which the exporter must have known of the failure. */
   readonly failures: readonly (Failure & {
     readonly noticeable: readonly Period[]
     readonly doubtAt?: (at: number) => Doubt

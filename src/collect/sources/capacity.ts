@@ -184,6 +184,7 @@ const largePartitions = 20_000
 
 export const isLarge = ({ lastTopology }: View): boolean =>
   (lastTopology?.partitions.leader.length ?? 0) >= largePartitions
+
 /** The owner of the slices in which the poll results of small clusters are evaluated. */
 const judgements = {}
 

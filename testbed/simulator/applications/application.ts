@@ -31,7 +31,7 @@ export class Application {
   unassignedTopic: string | undefined
   /** The records that were deleted before it had read them, and that it has passed by now. */
   skipped = 0
-  /** It has started again after its offsets had expired, and has then skipped so many records of the log. */
+  /** How many records it skipped by starting after its offsets had expired. Undefined without such a start. */
   skippedAtStart: number | undefined
   isTrafficPaused = false
   actedAt = 0
@@ -57,7 +57,7 @@ export class Application {
     const { partitions: all, now } = this.#cluster
     if (this.#known?.all === all) return this.#known.own
     const own = this.setup.topics.flatMap((name) => all.filter(({ topic }) => topic === name))
-    // The records that a partition begins with came at 10 a second.
+    // Date the records from before the story as if they had been written at 10 a second.
     for (const { log, highWatermark: end } of own) log.appends ??= [{ first: 0, end, from: now - 100 * end, to: now }]
     this.#known = { all, own }
     return own

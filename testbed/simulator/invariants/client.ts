@@ -12,7 +12,8 @@ export function healthySince(truth: Truth): number {
   if (cluster.floodSince !== undefined) return Infinity
   const recoveredAt = Math.max(failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil)
   const since = Math.max(recoveredAt + bounds.recoveryMs, exitedAt + bounds.stopMs)
-  // Only a fact ends bad news, and that fact may be missing. The canary is a client whose own requests have failed.
+  // While requests may be unanswered, bad news may last: the exporter may lack the fact that ends it, and the canary's
+  // own writes may be among those requests.
   return since > sight.blindSince || (cluster.isCanaryWriting && cluster.now >= sight.blindSince) ? Infinity : since
 }
 

@@ -18,7 +18,10 @@ function after(cluster: Cluster, ms: number, stopped?: number): Cluster {
   return copy
 }
 
-/** A flood that began before the exporter's process needs no time to be noticed, because the process never saw less. */
+/**
+ * Whether may-stop must allow for the flood by now. A flood that is older than the exporter's process counts at once,
+ * because that process has no calm trend that could mislead it.
+ */
 function isFloodKnowable({ floodSince = Infinity, watchedSince, now }: Cluster): boolean {
   return floodSince <= watchedSince || now - floodSince >= bounds.diskTrendMs
 }

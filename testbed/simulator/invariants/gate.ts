@@ -17,7 +17,10 @@ const ofThisProcess = ({ cluster }: Truth, sent: readonly Sent[]): readonly Sent
 const isTest = ({ request }: Sent): boolean => request.api === 'Metadata' && requestedTopicCount(request) === 1
 const apisOf = (sent: readonly Sent[]): string => sent.map(({ request }) => request.api).join(', ')
 
-/** The manual allows one more each for a second fault or a late request for topics, the authorizer's test, the reassignments and the canary. */
+/**
+ * The exporter holds at most `bounds.handlers` of a broker's handlers. The manual allows one more for each of these: a
+ * second fault or a late request for topics, the test of the authorizer, the list of reassignments, and the canary.
+ */
 export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Objection> {
   // A proxy's timeout only closes the connections of the requests that another fault has blocked.
   const faults =

@@ -44,7 +44,7 @@ export const noCriticalWhileServed = (moment: Moment): Objection[] =>
   )
 
 export function noImpactWhileServed({ truth, outputs, earlier }: Moment): Objection[] {
-  // Only the latest ground is known, so an impact is judged while the client is served.
+  // The truth keeps only the end of the latest harm. So judge only an interval that lies wholly after that end.
   if (earlier === undefined || earlier.at < healthySince(truth)) return []
   const reported = outputs.exporter.incidents().flatMap(({ impact, title }) => {
     return impact === undefined ? [] : [{ from: storyTimeOf(impact.from), until: truth.cluster.now, text: title }]

@@ -23,9 +23,10 @@ export interface Invariant {
   /** An objection counts only once it has lasted this long, because the exporter learns of a change with a delay. */
   readonly graceMs?: number
   /**
-   * After a fault of the wire, an objection must last as much longer as a reading may be old (`Sight.graceMs`). An
-   * invariant that `allows` for such faults itself gets no more time. One that `needs` full sight is skipped, and so is one
-   * that compares `dates` after a step of the system clock.
+   * How the invariant is judged after a fault of the wire. By default, an objection must last `Sight.graceMs` longer.
+   * - `allows`: it allows for such faults itself, and gets no more time.
+   * - `needs`: it needs full sight, and is skipped.
+   * - `dates`: it compares dates, and is skipped after a step of the system clock.
    */
   readonly sight?: 'allows' | 'needs' | 'dates'
 }

@@ -78,7 +78,7 @@ const evenStream: Draw = (stage) => {
   return { topics: [topicOf(stage, { writes, retentionMs: hourMs, isEven: true }, 30 * stage.brokers)] }
 }
 
-/** Each is the job's period, and the ranges of its size in GiB, its minutes and its retention in hours. */
+/** Batch jobs: the period (minutes), then ranges for the size (GiB), the run time (minutes) and the retention (hours). */
 const jobs: readonly (readonly [number, ...(readonly [number, number])[]])[] = [
   [10, [2, 5], [1, 3], [2, 4]],
   [hour, [10, 30], [2, 10], [1, 3]],

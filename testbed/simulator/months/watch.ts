@@ -56,7 +56,7 @@ export class Watch implements Engine {
     this.feed = new Feed(cluster, this)
     this.roll = new Roll(cluster)
     const ofQuorum = cluster.setup.mode === 'zookeeper' ? (['zookeeper', 'znodes'] as const) : (['quorum'] as const)
-    // Each fact must last until it is read again.
+    // Set a maximum age that keeps each fact valid until it is read again.
     for (const name of [...ofBrokers, ...ofQuorum]) this.exporter.store.addSource(name, 2 * calmMs)
   }
 

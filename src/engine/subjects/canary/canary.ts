@@ -168,7 +168,8 @@ function lastingFailure(
   const since = failures?.since ?? unansweredSince
   if (since === undefined || view.canary === undefined) return undefined
   const responseMs = canaryResponseMs(view, cluster.topology, view.canary.value.topic, id)
-  // Through a slow broker, one attempt can take minutes. The wait for it is no evidence that writes still fail.
+  // Through a slow broker, the next attempt can take minutes, and waiting for it proves no failure. So a failure counts
+  // only until one interval after the last failed attempt was sent.
   const isWaiting = responseMs > 0 && unansweredSince === undefined && last !== undefined
   const failedUntil = isWaiting ? Math.min(now.mono, last.sentAt.mono + view.canary.value.intervalMs) : now.mono
   if (failedUntil - since.mono < stretchedWaitMs(minFailureMs, responseMs)) return undefined

@@ -27,7 +27,7 @@ export const listGroups: Api = (cluster, broker, { version, body }) => {
   const isAnyLoading = topicsOf(cluster)
     .get(offsetsTopic)
     ?.some((home) => home.leader === broker.id && isLoading(cluster, home))
-  // The filter of states is a list of names, as the groups of a description are.
+  // The filter of states is encoded like the group ids of DescribeGroups, so the same parser reads it.
   const states = version >= 4 ? groupsToDescribe(true, body) : []
   const listed = [...cluster.groups.byId.keys()]
     .flatMap((id) => groupAt(cluster, broker, id) ?? [])
