@@ -100,18 +100,18 @@ function progressOf(application: Application, now: number) {
       read,
     ),
     uncommittedAge: oldest(owed, committed),
-    /** Only of the partitions that have a committed offset. */
+    /** Like `uncommittedAge`, but only over the partitions that have a committed offset. */
     commitAge: oldest([...group.commits.keys()], committed),
     unreadRecords: sum((p) => p.highWatermark - read(p)),
     uncommittedRecords: sum((p) => p.highWatermark - committed(p)),
     /** All records so far that were deleted before the application had read them. */
     lost: application.skipped + sum((p) => p.log.start - read(p)),
-    /** Of the deleted, unread records. A single record does not count, because it looks like a transaction marker. */
+    /** The age of the oldest deleted, unread record. A single one does not count: it looks like a transaction marker. */
     lostAge: Math.max(0, ...owed.filter((p) => p.log.start > read(p) + 1).map((p) => ageAt(p, read(p)))),
     skippedAtStart: application.skippedAtStart,
     lags: new Map(
       Array.from(group.commits, ([p, { offset }]) => {
-        // The first is of the record at the commit, even if it is deleted. The second is of the oldest one after it.
+        // The age of the record at the commit, even if it is deleted, and the age of the oldest record after that one.
         const [seconds, secondsOfNext] = [ageAt(p, offset), oldest([p], () => offset + 1)]
         return [p, { offset, logStart: p.log.start, records: p.highWatermark - offset, seconds, secondsOfNext }]
       }),

@@ -123,7 +123,8 @@ function* alertsOnLag(look: Look): Iterable<string> {
 
 /** The diagnoses that fit the application's fault. Undefined if any may be right. */
 function diagnosesOf({ application, condition, recordEvery }: Look): readonly Answer['diagnosis'][] | undefined {
-  // From outside, a consumer that has stopped committing has gone if it is no member, and is stuck if it has one partition.
+  // From outside, a consumer that has stopped committing looks stuck if it has only one partition, and looks gone if it
+  // assigns its partitions itself.
   const stopped = [
     'not_committing',
     'stuck',
@@ -172,7 +173,8 @@ function* alertsOnLoss(look: Look): Iterable<string> {
   // Lost records do not come back, so no fact in a story ends their alert.
   const firedAt = past.find((each) => each.lost > 0 && fires(lossAlert, each))?.second ?? Infinity
   yield* mustFire(lossAlert, Math.min(since, firedAt), look)
-  // From outside, a broken consumer has lost whatever was deleted ahead of its commit, as that was up to two polls ago.
+  // From outside, a broken consumer has lost records once the log start passes its commit. The exporter may compare
+  // with a commit that is up to two polls old.
   const wasOvertaken = ({ lags }: Sample, i: number): boolean =>
     [...lags].some(
       ([partition, { logStart }]) =>

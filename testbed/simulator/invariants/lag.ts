@@ -56,9 +56,9 @@ function rangeOf(truths: readonly Lag[], unit: Unit, { setup }: Application, blu
   // From outside, a consumer may commit the last offset that it has read, and not the next.
   const low = Math.min(...truths.map((lag) => (unit === 'seconds' ? lag.secondsOfNext : lag.records)))
   const high = Math.max(...truths.map((lag) => lag[unit]))
-  // A commit and a high watermark that are read up to 3 s apart count as simultaneous. The polls around a young record
-  // date it.
+  // A commit and a high watermark that are read up to 3 s apart count as simultaneous, so a lag in records may be off
+  // by that much traffic. A young record's time is estimated from the polls around it, so its age may be off by a poll.
   const tolerance = amountIn(unit === 'seconds' ? poll : 4)
-  // docs/reference/metrics.md, "Held values": without an earlier lag, the middle of the bounds is exported.
+  // docs/reference/metrics.md, "Held values": without an earlier lag above 0, the middle of the bounds is exported.
   return [0.75 * low - tolerance / 2, 1.25 * high + tolerance + (low === 0 ? amountIn(blurSeconds) : 0)]
 }
