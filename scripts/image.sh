@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Builds the Dockerfile's two images with buildah, runs them and checks them (npm run suite -- image). Requires root on
-# Debian, micromamba and `npm ci`, but neither Docker nor an image registry. SOURCE overrides the label of that name.
+# Debian and `npm ci`, but neither Docker nor an image registry. SOURCE overrides the label of that name.
 #
-# The two base images are stand-ins under the names that the Dockerfile uses: Debian from debootstrap, and Node from
-# conda-forge. Do not publish the result. To renew the stand-ins, delete the cache.
+# The two base images are stand-ins under the names that the Dockerfile uses: Debian from debootstrap, and Node's official
+# build from npm. Do not publish the result. To renew the stand-ins, delete the cache.
 set -euo pipefail
 checkout=$(realpath "$(dirname "$0")/..")
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/kafka-ha-exporter/image
@@ -17,7 +17,6 @@ fail() {
 
 install_tools() {
   [ "$(id -u)" = 0 ] || fail 'debootstrap needs root'
-  command -v micromamba >/dev/null || fail "micromamba is needed, to install the image's version of Node"
   if command -v buildah >/dev/null && command -v debootstrap >/dev/null; then return; fi
   apt-get update -q
   DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends buildah debootstrap
@@ -48,7 +47,6 @@ stand_in() {
 fill_builder() {
   cp -a "$debian/." "$1"
   rm -f "$1"/var/cache/apt/archives/*.deb
-  # Outside /usr/local/lib, where conda-forge's libraries would shadow Debian's.
   cp -a "$node" "$1/opt/node"
   ln -s /opt/node/bin/{node,npm,npx} "$1/usr/local/bin/"
   ln -s /opt/node/include/node "$1/usr/local/include/"
@@ -60,12 +58,11 @@ fill_builder() {
 fill_runtime() {
   local libraries
   libraries=usr/lib/$(uname -m)-linux-gnu
-  mkdir -p "$1"/{nodejs/{bin,lib},etc,home/nonroot,tmp,"$libraries",usr/lib64,usr/bin}
+  mkdir -p "$1"/{nodejs/bin,etc,home/nonroot,tmp,"$libraries",usr/lib64,usr/bin}
   ln -s usr/bin "$1/bin"
   ln -s usr/lib usr/lib64 "$1/"
   cp -L "$node/bin/node" "$1/nodejs/bin/"
-  ldd "$node/bin/node" | awk '$3 ~ /\/bin\/\.\.\/lib\// { print $3 }' | xargs cp -Lt "$1/nodejs/lib"
-  cp -a "$debian/$libraries"/{ld-linux*,lib{c,m,dl,rt,pthread,resolv,gcc_s,stdc++}.so.*} "$1/$libraries/"
+  cp -a "$debian/$libraries"/{ld-linux*,lib{c,m,dl,rt,pthread,resolv,gcc_s,stdc++,atomic}.so.*} "$1/$libraries/"
   (cd "$debian" && cp -a --parents usr/lib*/ld-linux* "$1")
   printf 'root:x:0:0::/root:/sbin/nologin\nnonroot:x:65532:65532::/home/nonroot:/sbin/nologin\n' >"$1/etc/passwd"
   printf 'nobody:x:65534:65534::/nonexistent:/sbin/nologin\n' >>"$1/etc/passwd"
@@ -73,6 +70,14 @@ fill_runtime() {
   install -D -m 644 "$debian/$ca_bundle" "$1/$ca_bundle"
   chown 65532:65532 "$1/home/nonroot"
   chmod 1777 "$1/tmp"
+}
+
+install_node() {
+  local tarball
+  tarball=$(npm pack --silent "node-linux-$(node -p process.arch)@$major" | tail -n 1)
+  npm install --silent --global --prefix "$node" npm
+  tar -xzf "$tarball" -C "$node" --strip-components=1
+  rm "$tarball"
 }
 
 base_of() {
@@ -89,17 +94,16 @@ build() {
 builder=$(base_of build) runtime=$(base_of runtime)
 [[ $builder =~ ^node:([0-9]+)-([a-z]+)-slim$ ]] || fail "there is no stand-in for $builder"
 major=${BASH_REMATCH[1]} suite=${BASH_REMATCH[2]}
-node=$cache/node-$major debian=$cache/$suite
+node=$cache/official-node-$major debian=$cache/debian-$suite
 
 install_tools
 mkdir -p "$cache"
 cd "$cache"
 use_own_storage
-[ -x "$node/bin/node" ] ||
-  micromamba create --yes --quiet --prefix "$node" --override-channels --channel conda-forge "nodejs=$major"
+[ -x "$node/bin/node" ] || install_node
 if [ ! -d "$debian" ]; then
   rm -rf --one-file-system "$debian.part"
-  debootstrap --variant=minbase --include=ca-certificates "$suite" "$debian.part"
+  debootstrap --variant=minbase --include=ca-certificates,libatomic1 "$suite" "$debian.part"
   mv "$debian.part" "$debian"
 fi
 stand_in "$builder" fill_builder --env NODE_EXTRA_CA_CERTS=/opt/node/ca.crt
