@@ -132,6 +132,11 @@ export interface Failover {
   readonly cost: FailoverCost
   /** The part of `cost` whose periods the record of downtime lacks: it has dropped them, or an earlier release saw them. */
   readonly unrecordedCost?: FailoverCost | undefined
+  /**
+   * The start and the end on the present system clock, if that was set after the failover had finished. A finished
+   * failover keeps its dates, but the record of downtime moves with the clock, so its periods are found at these times.
+   */
+  readonly shifted?: { readonly from: number; readonly until: number } | undefined
   /** The part of `cost.unwritableMs` that lies before the failure, as when a stalling broker is killed. */
   readonly earlierImpactMs?: number | undefined
   /** The exporter restarted or got no metadata during the failover, so the totals lack that time. */

@@ -36,6 +36,7 @@ const record = objectOf<Failover>({
   coordinatorLoadMs: z.number().optional(),
   cost,
   unrecordedCost: cost.optional(),
+  shifted: z.object({ from: time, until: time }).optional(),
   earlierImpactMs: amount.optional(),
   hasGap: z.boolean().optional(),
   isConfirmed: z.boolean().optional(),

@@ -109,6 +109,22 @@ describe('all figures agree', () => {
     expect(figuresOf(cluster.pass(20).start(1, 2).pass(130))).toEqual(all(cluster.truth.get('orders') ?? 0))
   })
 
+  it.each([-20, 600])('on a finished failover beside an open one, after the clock was set by %i s', async (seconds) => {
+    const topics = { orders: { replicas: [1, 2, 3], minIsr: 1 }, solo: { replicas: [3], minIsr: 1 } }
+    const cluster = watchedCluster(topics).kill(3).pass(25).kill(1).pass(20).start(1).pass(30)
+    cluster.store.setClock(seconds * 1_000)
+    await cluster.pass(3).restartExporter(() => undefined)
+    const costs = cluster.pass(3).store.state.failovers.records.map(({ cost }) => cost.unwritableMs / 1_000)
+    expect(costs).toEqual([80 - 18, 18])
+    expect(figuresOf(cluster)).toMatchObject({ failovers: 80, incidents: 80 })
+  })
+
+  it.each([1, 3])('when the clock is set back, and broker %i fails at the time of a finished failover', (broker) => {
+    const cluster = watchedCluster(orders).kill(1).pass(20).start(1).pass(30)
+    cluster.store.setClock(-60_000)
+    expect(figuresOf(cluster.pass(5).kill(broker).pass(50).start(broker).pass(10))).toEqual(all(2 * 18))
+  })
+
   it('after the system clock was set during the outage', () => {
     const cluster = stopped()
     cluster.store.setClock(-3_600_000)

@@ -37,7 +37,7 @@ export function sumOfCosts(a = noCost, b = noCost): FailoverCost {
 interface Claim extends Interval {
   readonly failover: Failover
   readonly period: FoundPeriod
-  /** When each of its servers failed. */
+  /** The failover's start, and the time of each failure of its brokers. All claims of a failover share the list. */
   readonly failedAt: readonly number[]
 }
 
@@ -45,19 +45,22 @@ function claimsOf(failover: Failover, periods: readonly FoundPeriod[], downtime:
   const { from, until = Infinity, members, quorumLostMs } = failover
   const overlapping = periods.filter((period) => period.from < until && period.until >= from)
   if (overlapping.length === 0) return []
+  const disbelieved = new Set(disbelievedFailures(downtime))
   const failures = downtime.failures.filter(
     (failure) =>
       failure.lostAt >= from - minOutageMs &&
       failure.from < until &&
       members.some(({ kind, id }) => kind === 'broker' && id === String(failure.broker)) &&
-      !disbelievedFailures(downtime).includes(failure),
+      !disbelieved.has(failure),
   )
   const failedAt = [from, ...failures.map((failure) => failure.from)]
+  const brokers = new Set(failures.map(({ broker }) => broker))
   return overlapping.flatMap((period) => {
     // Groups also stall while their coordinator loads, so a failover explains any group that is blocked during it.
     const isOfGroups = period.kind === 'blocked'
-    if (!isOfGroups && quorumLostMs === 0 && !failures.some(({ broker }) => period.brokers.includes(broker))) return []
-    // A stall can begin before the broker that causes it goes down, and outlast its return. A chronic fault is older.
+    if (!isOfGroups && quorumLostMs === 0 && !period.brokers.some((id) => brokers.has(id))) return []
+    // A stall can begin before the broker that causes it goes down, and outlast its return. So a claim reaches up to
+    // `chronicMs` beyond each end of the failover, unless the period was already chronic when the failover began.
     const reachMs = isOfGroups || from - period.from > chronicMs ? 0 : chronicMs
     const claim = { from: Math.max(period.from, from - reachMs), until: Math.min(period.until, until + reachMs) }
     return { ...claim, failover, period, failedAt }
@@ -65,8 +68,8 @@ function claimsOf(failover: Failover, periods: readonly FoundPeriod[], downtime:
 }
 
 /**
- * Whose claim wins at a moment: a failover that lasts before one that is over, and that before one that has yet to
- * begin. Among equals it is the one whose server failed last.
+ * The failover that gets the moment `at`. The first choice is one that is in progress then, the second one that is over,
+ * and the last one that has yet to begin. Among equals it is the one whose server failed last.
  */
 function ownerAt(at: number, claims: readonly Claim[]): Failover | undefined {
   const rankOf = ({ failover: { from, until = Infinity } }: Claim): number => (at < from ? 0 : at < until ? 2 : 1)
@@ -75,11 +78,18 @@ function ownerAt(at: number, claims: readonly Claim[]): Failover | undefined {
   return claims.toSorted((a, b) => rankOf(a) - rankOf(b) || lastFailure(a) - lastFailure(b)).at(-1)?.failover
 }
 
+/** The failover with its start and end at the times at which the record of downtime has them. */
+const onPresentClock = (failover: Failover): Failover => ({ ...failover, ...failover.shifted })
+
 /** What each failover cost in the interval, and how much of its time without writes came before its start. */
-function costsIn(downtime: Downtime, interval: Interval, failovers: readonly Failover[]) {
+function costsIn(downtime: Downtime, interval: Interval, records: readonly Failover[]) {
+  const failovers = records.map(onPresentClock)
   const periods = [...periodsIn(downtime, 'unwritable', interval), ...periodsIn(downtime, 'blocked', interval)]
   const claims = failovers.flatMap((failover) => claimsOf(failover, periods, downtime))
-  const cuts = claims.flatMap(({ failover, failedAt }) => [...failedAt, failover.until ?? failover.from])
+  // The owner can change at each failure and at each end. A crash loop has hundreds of claims and of failures, so the
+  // times are collected once for each failover.
+  const failedAtOf = new Map(claims.map(({ failover, failedAt }) => [failover, failedAt]))
+  const cuts = [...failedAtOf].flatMap(([{ from, until = from }, failedAt]) => [...failedAt, until])
   const sums = new Map(
     failovers.map((each) => [each, { ms: 0, earlierMs: 0, peak: 0, blocked: new Set<FoundPeriod>() }]),
   )
@@ -108,10 +118,12 @@ export function withCosts(failovers: readonly Failover[], before: Downtime, now:
   // A finished failover keeps its cost once all that it overlaps is over and decided.
   const undecided = [...before.open, ...now.open, ...before.failures.filter((failure) => !isFinal(failure))]
   const finalUntil = Math.min(now.knownAt, ...undecided.map(({ from }) => from))
-  const mayChange = ({ until }: Failover): boolean =>
-    until === undefined || (until >= finalUntil && until <= now.knownAt)
+  const mayChange = (record: Failover): boolean => {
+    const { until } = onPresentClock(record)
+    return until === undefined || (until >= finalUntil && until <= now.knownAt)
+  }
   if (!records.some(mayChange)) return records
-  const from = Math.min(...records.filter(mayChange).map((record) => record.from)) - chronicMs
+  const from = Math.min(...records.filter(mayChange).map((record) => onPresentClock(record).from)) - chronicMs
   const costs = costsIn(now, { from, until: Infinity }, records)
   return records.map((record, i) => {
     const { cost, earlierMs = 0 } = costs[i] ?? {}
@@ -119,12 +131,13 @@ export function withCosts(failovers: readonly Failover[], before: Downtime, now:
     return {
       ...record,
       cost: { ...sumOfCosts(record.unrecordedCost, cost), unwrittenRecords: record.cost.unwrittenRecords },
-      // The two starts differ by a poll in any failure.
+      // In any failure the impact can seem to begin a poll before the failover, so a shorter lead is not reported.
       ...(record.unrecordedCost === undefined && { earlierImpactMs: earlierMs >= minOutageMs ? earlierMs : undefined }),
     }
   })
 }
 
+/** Adds to `unrecordedCost` what each failover cost before `until`, because the record of downtime drops that time. */
 function withDroppedCosts(records: readonly Failover[], before: Downtime, until: number): readonly Failover[] {
   const costs = costsIn(before, { from: 0, until }, records)
   return records.map((record, i) => {

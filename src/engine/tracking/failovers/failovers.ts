@@ -170,7 +170,11 @@ function withoutOldest(records: readonly Failover[]): readonly Failover[] {
 
 export const shiftFailovers: Shift<FailoverHistory> = (history, step) => ({
   ...history,
-  records: history.records.map((record) => (isOpen(record) ? shiftFailover(record, step) : record)),
+  records: history.records.map((record) => {
+    const { from, until } = record.shifted ?? record
+    if (until === undefined) return shiftFailover(record, step)
+    return { ...record, shifted: { from: time(from, step), until: time(until, step) } }
+  }),
 })
 
 /**
@@ -222,6 +226,7 @@ const shiftFailover = fieldsOf<Failover>({
   coordinatorLoadMs: fixed,
   cost: fixed,
   unrecordedCost: fixed,
+  shifted: fixed,
   earlierImpactMs: fixed,
 })
 
@@ -388,7 +393,7 @@ function joinRepeats(records: readonly Failover[], situation: Situation): readon
   const loadMs = (first.coordinatorLoadMs ?? 0) + (last.coordinatorLoadMs ?? 0)
   const joined = {
     ...last,
-    from: first.from,
+    from: (first.shifted ?? first).from,
     members,
     quorumLostMs: first.quorumLostMs + last.quorumLostMs,
     ...(loadMs > 0 && { coordinatorLoadMs: loadMs }),
