@@ -123,6 +123,7 @@ export interface Marks {
   readonly unconfirmed: readonly Period[]
 }
 
+/** A row's segments with the marks drawn over them. What the exporter saw but does not count is "not confirmed". */
 function marked({ kind, name, segments }: StoredRow, { seen, counted, unconfirmed }: Marks): readonly StoredSegment[] {
   const isFeigned = ({ state, from, until }: StoredSegment): boolean =>
     state === 'critical' && unconfirmed.some((period) => period.from < until && from < period.until)
@@ -138,20 +139,28 @@ function marked({ kind, name, segments }: StoredRow, { seen, counted, unconfirme
         ...(shown ?? { phase: look.phase, state: 'critical', label: extentText(extent, look.labelOf) }),
       }
     })
-  const all = [...segmentsOf(seen, notConfirmed), ...segmentsOf(counted)].reduce(withSegment, [...segments])
+  const all = [...segments]
+  for (const added of [...segmentsOf(seen, notConfirmed), ...segmentsOf(counted)]) overdraw(all, added)
   while (all.length > maxSegments) joinShortestPair(all)
   return all
 }
 
-/** Puts a segment in place of what the row shows in its time. */
-function withSegment(segments: StoredSegment[], added: StoredSegment): StoredSegment[] {
-  const before = segments.flatMap((each) =>
+/**
+ * Puts a segment in place of what the row shows in its time. It changes the list in place, because a flapping fault adds
+ * hundreds of segments each time that its incident is shown.
+ */
+function overdraw(segments: StoredSegment[], added: StoredSegment): void {
+  const lastEarlier = segments.findLastIndex(({ from }) => from < added.from)
+  const firstLater = segments.findLastIndex(({ until }) => until <= added.until) + 1
+  const start = Math.max(0, lastEarlier)
+  const near = segments.slice(start, firstLater + 1)
+  const before = near.flatMap((each) =>
     each.from < added.from ? { ...each, until: Math.min(each.until, added.from) } : [],
   )
-  const after = segments.flatMap((each) =>
+  const after = near.flatMap((each) =>
     each.until > added.until ? { ...each, from: Math.max(each.from, added.until) } : [],
   )
-  return [...before, added, ...after]
+  segments.splice(start, near.length, ...before, added, ...after)
 }
 
 const badness: readonly Segment['state'][] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
@@ -161,8 +170,11 @@ const badness: readonly Segment['state'][] = ['ok', 'unknown', 'maintenance', 'w
  * sync" and 3 healthy seconds become 5 s of "out of sync at times". The newest segment is never joined.
  */
 function joinShortestPair(segments: StoredSegment[]): void {
-  const lengths = segments.slice(1, -1).map(({ until }, i) => until - (segments[i]?.from ?? 0))
-  const index = lengths.indexOf(Math.min(...lengths))
+  let [index, shortestMs] = [0, Infinity]
+  for (let i = 0; i + 2 < segments.length; i++) {
+    const ms = (segments[i + 1]?.until ?? 0) - (segments[i]?.from ?? 0)
+    if (ms < shortestMs) [index, shortestMs] = [i, ms]
+  }
   const [a, b] = segments.slice(index, index + 2)
   if (a === undefined || b === undefined) return
   const worse = badness.indexOf(a.state) >= badness.indexOf(b.state) ? a : b
@@ -237,6 +249,7 @@ function quorumReading(verdict: QuorumVerdict, isMaintenance: boolean): RowState
   return reading(isMaintenance ? 'maintenance' : 'warning', `${count(verdict.absent.length, 'voter')} missing`)
 }
 
+/** The row's background. A time without writes is `ok` here, because the incident's `Marks` are drawn over it. */
 function writesReading({ isKnown, counts: { unwritable } }: ImpactSample, { judgement }: ObservedSituation): RowState {
   return unwritable > 0 || (isKnown && judgement.health?.unjudged === 0) ? ok : unknown
 }
