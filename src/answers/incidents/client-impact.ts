@@ -137,29 +137,40 @@ function stillOfflineEvents(
   }))
 }
 
-/** `stateRuns` are the runs of the servers' states, of which a total outage counts as impact too. */
-export function impactOf(record: DowntimeRecord, interval: Period, stateRuns: readonly ImpactRun[]): ImpactRecord {
+/**
+ * The impact in the interval, added to the `earlier` impact of the same incident. `stateRuns` are the runs of the servers'
+ * states, of which a total outage counts as impact too.
+ */
+export function impactOf(
+  record: DowntimeRecord,
+  interval: Period,
+  stateRuns: readonly ImpactRun[],
+  earlier?: ImpactRecord,
+): ImpactRecord {
   const unwritable = periodsIn(record, 'unwritable', interval)
   const unreadable = periodsIn(record, 'unreadable', interval)
   const blocked = totalsOf(record, periodsIn(record, 'blocked', interval))
   const [allTopics, allGroups] = [worstFirst(record, totalsOf(record, unwritable)), worstFirst(record, blocked)]
-  const topics = allTopics
-    .slice(0, maxItems.topics)
-    .flatMap((topic) => impactOn(record, topic, unwritable, unreadable) ?? [])
-  const groups = allGroups
-    .slice(0, maxItems.groups)
-    .map((group) => ({ group: record.subjects[group]?.name ?? '', stalledMs: blocked.ms[group] ?? 0 }))
+  // What the earlier impact lists is looked up even if it is not among the worst now, so that its sum is whole.
+  const listed = (all: readonly number[], max: number, names: ReadonlySet<string>): readonly number[] =>
+    all.filter((subject, rank) => rank < max || names.has(record.subjects[subject]?.name ?? ''))
+  const topics = listed(allTopics, maxItems.topics, new Set(earlier?.topics.map(({ topic }) => topic))).flatMap(
+    (topic) => impactOn(record, topic, unwritable, unreadable) ?? [],
+  )
+  const groups = listed(allGroups, maxItems.groups, new Set(earlier?.groups?.map(({ group }) => group))).map(
+    (group) => ({ group: record.subjects[group]?.name ?? '', stalledMs: blocked.ms[group] ?? 0 }),
+  )
   const runs = [...clientRuns(record, interval), ...stateRuns]
   const periods = unionOf(runs.filter((run) => ofClients.has(run.severity) && lengthOf(run) > 0))
   const hasAllOfUsers = (active: ReadonlySet<FoundPeriod>): boolean =>
     active.values().reduce((sum, { ofUsers }) => sum + ofUsers, 0) >=
     Math.max(1, Math.min(...active.values().map(({ allOfUsers }) => allOfUsers)))
-  return {
+  const impact = {
     span: periods[0] && { from: periods[0].from, until: periods.at(-1)?.until ?? 0 },
     topics,
-    moreTopics: allTopics.length - topics.length,
+    moreTopics: Math.max(0, allTopics.length - maxItems.topics),
     groups,
-    moreGroups: allGroups.length - groups.length,
+    moreGroups: Math.max(0, allGroups.length - maxItems.groups),
     allUnwritableMs: totalOf([...stepsOf(unwritable).filter(({ active }) => hasAllOfUsers(active))]) || undefined,
     runs: longestRuns(runs),
     // The counts 40, 30 and 2 give one interval of 30 to 40 partitions and one of 2. The factor is a choice: a smaller
@@ -167,6 +178,7 @@ export function impactOf(record: DowntimeRecord, interval: Period, stateRuns: re
     ...bounded({ periods, stretches: joinedRuns(constantRuns(unwritable), ({ min, max }) => max < 2 * min) }),
     events: stillOfflineEvents(record, topics, unreadable),
   }
+  return earlier === undefined ? impact : sumOfImpacts(earlier, impact)
 }
 
 function sumOfOffline(a?: OfflinePartitions, b?: OfflinePartitions): OfflinePartitions | undefined {

@@ -14,7 +14,7 @@ import { hasOneOffsetsReplica } from '../../engine/questions/groups/internal-top
 import type { Downtime } from '../../engine/records/downtime.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { disbelievedFailures } from '../../engine/tracking/downtime/queries.ts'
-import { clientRuns, impactOf, sumOfImpacts } from './client-impact.ts'
+import { clientRuns, impactOf } from './client-impact.ts'
 import { nextStateRuns, realEvents, realRuns, type Doubted } from './server-states.ts'
 import { unionOf } from './story.ts'
 import { instabilityStart } from './repeats.ts'
@@ -207,8 +207,7 @@ export class IncidentDraft {
     const { from, until: end } = this.interval
     const until = Math.min(end, downtime.keptFrom)
     if (until > from) {
-      const [earlier, impact] = [this.#unrecorded?.impact, impactOf(this.#downtime, { from, until }, [])]
-      this.#unrecorded = { until, impact: earlier === undefined ? impact : sumOfImpacts(earlier, impact) }
+      this.#unrecorded = { until, impact: impactOf(this.#downtime, { from, until }, [], this.#unrecorded?.impact) }
       this.change({ unconfirmed: this.unconfirmed.filter((period) => period.until <= until) })
     }
     this.#downtime = downtime
@@ -388,8 +387,7 @@ export class IncidentDraft {
 
   #impact(): ImpactRecord {
     const { runs, events, areGroupsKnown, mayHaveMissedGroups, lackedOffsetsReplica } = this.#observed
-    const recorded = impactOf(this.#downtime, this.interval, realRuns(runs, this.#doubted))
-    const impact = this.#unrecorded === undefined ? recorded : sumOfImpacts(this.#unrecorded.impact, recorded)
+    const impact = impactOf(this.#downtime, this.interval, realRuns(runs, this.#doubted), this.#unrecorded?.impact)
     const hasGroups = (impact.groups?.length ?? 0) > 0 || (areGroupsKnown === true && mayHaveMissedGroups !== true)
     return {
       ...impact,

@@ -130,6 +130,21 @@ describe('the impact', () => {
     await fc.assert(property, runs(100))
   })
 
+  it('adds to each topic and group that the earlier part lists, although others are worse in the later part', () => {
+    const named = (prefix: string): string[] => Array.from({ length: 120 }, (_, i) => `${prefix}${i}/0`)
+    const lasting = (ms: number, all: readonly string[]): Phase => ({ ...calm, ms, unwritable: all, groups: all })
+    const downtime = recorded([
+      lasting(10_000, named('early')),
+      lasting(2_000, [...named('early'), ...named('late')]),
+      lasting(1_000, named('late')),
+    ])
+    const earlier = impactOf(downtime, { from: 0, until: start + 10_000 }, [])
+    const sum = impactOf(downtime, { from: start + 10_000, until: Infinity }, [], earlier)
+    const { topics, moreTopics, groups, moreGroups } = impactOf(downtime, always, [])
+    expect(topics[0]).toMatchObject({ topic: 'early0', unwritableMs: 12_000 })
+    expect(sum).toMatchObject({ topics, moreTopics, groups, moreGroups })
+  })
+
   it('lists the worst topics, user topics first, counts the rest, and can look up each', async () => {
     const ends = fc.array(fc.record({ last: fc.nat(9), isInternal: fc.boolean() }), { maxLength: 450, size: 'max' })
     const property = fc.property(ends, (all) => {
