@@ -79,7 +79,7 @@ export class AvailabilityRecorder {
     this.#isMaintenance = isMaintenance
   }
 
-  /** Takes the newest record of downtime, after posting what that has dropped. */
+  /** Takes the newest record of downtime. Periods that it has dropped are first posted from the previous record. */
   read(downtime: Downtime): void {
     if (downtime.keptFrom > this.#downtime.keptFrom) this.#post(downtime.keptFrom)
     this.#downtime = downtime
@@ -179,7 +179,7 @@ export class AvailabilityRecorder {
     }
   }
 
-  /** All that is posted. */
+  /** The days with the downtime that is posted. The rest is saved in the record of downtime. */
   save(): SavedAvailability | undefined {
     return this.#grouped(undefined, () => (topic) => topic)
   }
@@ -224,15 +224,15 @@ export class AvailabilityRecorder {
     return { ...(this.#calendar ?? before), wall, days }
   }
 
-  /** The record will not change before this time. */
+  /** The time up to which the downtime is final: no period is backdated beyond it, and no earlier failure is undecided. */
   get #finalUntil(): number {
     const { knownAt, failures } = this.#downtime
     return Math.min(knownAt - maxBackdatingMs, ...failures.flatMap((failure) => (isFinal(failure) ? [] : failure.from)))
   }
 
   /**
-   * The change that `apply`s each day's unposted downtime, from `from` until `until`. Time that rests on a failure that
-   * is not believed is not observed.
+   * Returns, for each topic, the change that adds its unposted downtime between `from` and `until`. `apply` makes the
+   * change for one day's amounts. Downtime that rests on a failure that is left out is added as time not observed.
    */
   #unposted(until: number, apply: (added: TopicDay) => Change, from = 0): ByName<Change> {
     const start = Math.max(from, this.#calendar?.postedUntil ?? 0)

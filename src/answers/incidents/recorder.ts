@@ -3,7 +3,8 @@
  * days of records. There is one incident at a time, so everything that overlaps belongs to the same one.
  *
  * Example: a broker crashes at 0 s and is in sync again at 60 s, which closes the incident. A fault at 70 s reopens it,
- * and one at 80 s begins the next, unless it is a repeat (repeats.ts). Without either, it stays a draft until 180 s, in case lost records are found.
+ * and one at 80 s begins the next, unless it is a repeat (repeats.ts). Without either, it stays a draft until 180 s, in
+ * case lost records are found.
  *
  * The limits below are choices, not measurements.
  */
@@ -255,7 +256,7 @@ export class IncidentRecorder {
     this.#recordedSince = progress?.recordedSince
   }
 
-  /** Takes the newest record of downtime. What it has dropped since the previous one is still in that. */
+  /** Takes the newest record of downtime. Periods that it has dropped are first read from the previous record. */
   #read(downtime: Downtime, before: Downtime): void {
     if (downtime.keptFrom !== before.keptFrom) {
       const marks = this.#marks(downtime.keptFrom)
@@ -471,6 +472,7 @@ export class IncidentRecorder {
     return [...this.#finished.slice(0, this.#finished.length - earlier.length), { ...record, lanes }]
   }
 
+  /** An incident that lists only some of its topics can look up the others, while the record of downtime has all of it. */
   #describe(record: IncidentRecord): Incident {
     const incident = this.#describeListed(record)
     if (incident.moreTopics === 0) return incident

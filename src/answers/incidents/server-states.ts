@@ -21,7 +21,7 @@ import {
 import type { ImpactSample } from './sample.ts'
 import { simultaneousWithinMs } from './story.ts'
 
-/** The states that the exporter's own probes show, so that a fault in its network can feign them. */
+/** The states that are known from the exporter's own probes. A fault in its network can show them wrongly. */
 const probedStates = ['all_brokers_down', 'servers_down', 'quorum_lost'] as const
 const states = [...probedStates, 'degraded', 'under_replicated'] as const
 
@@ -80,10 +80,11 @@ export function nextStateRuns(
   return real.filter((run) => kept.includes(run))
 }
 
-/** A lost quorum is real in any case if a voter's failure is. */
+/** Whether a lost quorum may be the exporter's own trouble. It is not if the failure of a voter is presumed real. */
 const isQuorumDoubted = ({ losses }: Doubted): boolean =>
   !losses.some((failure) => failure.kind !== 'broker' && isPresumedReal(failure))
 
+/** The runs without the parts of `probedStates` that lie in an unconfirmed period. */
 export function realRuns(runs: readonly ImpactRun[], doubted: Doubted): readonly ImpactRun[] {
   const isProbed = ({ severity }: ImpactRun): boolean =>
     severity === 'quorum_lost' ? isQuorumDoubted(doubted) : probedStates.some((state) => state === severity)
@@ -104,6 +105,7 @@ const quorumTexts: ReadonlySet<string> = new Set(
   ),
 )
 
+/** The events without a quorum's loss and return in an unconfirmed period. */
 export function realEvents(events: readonly Event[], doubted: Doubted): readonly Event[] {
   const isFeigned = ({ at, text }: Event): boolean =>
     quorumTexts.has(text) && doubted.unconfirmed.some(({ from, until }) => from <= at && at <= until + briefMs)

@@ -30,7 +30,10 @@ import { savedFailure } from './failed-server.ts'
 import type { Store } from '../../engine/store.ts'
 import { amount, objectOf, savedTime as time } from '../../model/helpers/schemas.ts'
 
-/** An open incident and its downtime are saved this often, which bounds the gap that a crash of the exporter leaves in an incident. */
+/**
+ * While partitions take no writes, an incident is saved this often, together with the record of downtime. That
+ * bounds the gap that a crash of the exporter leaves in the incident.
+ */
 const impactWriteIntervalMs = 5_000
 const openWriteIntervalMs = 30_000
 
@@ -161,8 +164,8 @@ const progressAt = (writtenAt: number) =>
   })
 
 /**
- * Builds the section for incidents. It must come after the section for failovers, which restores the downtime. If a file has no incidents, they are
- * built from its failover records.
+ * Builds the section for incidents. It must come after the section for failovers, which restores the downtime. If a
+ * file has no incidents, they are built from its failover records.
  */
 export function incidentSection(recorder: IncidentRecorder, store: Store): Section {
   // A generator, because `write` is called every second and the file is written far less often.

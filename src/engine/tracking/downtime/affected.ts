@@ -27,7 +27,7 @@ const certain: Grounds = []
  */
 const maxSeparateFailures = 4
 
-/** The failures of the brokers that are down, as far as they are not confirmed. */
+/** The unconfirmed failures of the brokers that are down now. It tells on which of them a fault rests. */
 export class Doubts {
   /** Broker id -> the id of its failure. */
   readonly #undecided = new Map<number, number>()
@@ -48,7 +48,10 @@ export class Doubts {
     return this.#all
   }
 
-  /** What a fault rests on that any of these brokers would cause by being down. */
+  /**
+   * The failures on which a fault rests, if any one of these brokers causes the fault by being down. Empty if the failure
+   * of one of them is confirmed.
+   */
   of(brokers: Iterable<number>): Grounds {
     let mask = 0
     for (const broker of brokers) {
@@ -64,7 +67,10 @@ export class Doubts {
     return grounds.length === 0 || grounds.some((id) => this.#confirmed.has(id))
   }
 
-  /** `before` if the period that rests on it can go on, and otherwise `grounds`. */
+  /**
+   * What a fault rests on from now on, if its period rests on `before` and the present facts give `grounds`. Returns
+   * `before` itself if the difference does not matter, so that the period is not split.
+   */
   after(before: Grounds | undefined, grounds: Grounds): Grounds {
     if (before === undefined) return grounds
     if (this.isCertain(before)) return grounds.length === 0 ? before : grounds

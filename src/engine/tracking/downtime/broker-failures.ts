@@ -19,7 +19,7 @@ function failedBrokers(records: readonly Failover[]): ReadonlyMap<number, Failed
 const confirmationOf = (member: FailedServer): Confirmation =>
   member.cause === 'clean_stop' && wasStillNeeded(member) ? 'refuted' : (member.confirmation ?? 'probable')
 
-/** Returns the same list if nothing has changed. */
+/** Updates the verdicts of the known failures, and adds the new ones. Returns the same list if nothing has changed. */
 export function nextFailures(
   before: readonly BrokerFailure[],
   recordsBefore: readonly Failover[],
@@ -34,7 +34,7 @@ export function nextFailures(
     const [last, current] = [was.get(broker), is.get(broker)]
     if (current !== undefined && isSame(current)) return { lostAt, confirmation: confirmationOf(current) }
     if (isFinal(failure)) return failure
-    // A hang that the next failure follows before it is judged gets the verdict on that failure.
+    // If a broker fails again before its hang has a verdict, the hang gets the verdict on the new failure.
     if (current !== undefined && last !== undefined && isUndecidedHang(last))
       return { lostAt: current.lostAt, confirmation: confirmationOf(current) }
     const ended = records.flatMap(({ members }) => members).find(isSame) ?? last

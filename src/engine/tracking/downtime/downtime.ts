@@ -36,10 +36,11 @@ export const noDowntime: Downtime = {
   observedMs: 0,
 }
 
-/** As long as incidents are kept. */
+/** How long a closed period is kept, which is as long as an incident. */
 const retentionMs = 30 * 86_400_000
-/** The limits of the closed periods. A partition takes 8 bytes in each of its periods. */
+/** The most closed periods that are kept. */
 export const maxPeriods = 2_000
+/** The most keys in all closed periods together. A partition has one key of 8 bytes in each of its periods. */
 const maxKeys = 2_000_000
 
 interface Moment extends Situation {
@@ -48,6 +49,7 @@ interface Moment extends Situation {
   readonly sources: ReadonlyMap<string, SourceStatus>
 }
 
+/** Advances the record by one judgement. It visits the partitions only after a gap, or if the ledger has a change. */
 export function nextDowntime(last: Downtime, previous: Moment, current: Moment): Downtime {
   const { at, ledger, judgement, failovers } = current
   if (judgement.reachable === undefined) return last
@@ -95,6 +97,7 @@ function withGap(downtime: Downtime, now: number): Downtime {
   return { ...downtime, open: [], closed: cut.length === 0 ? closed : [...closed, ...cut], lastGap }
 }
 
+/** Updates the periods of one kind. The last gap counts as observed once a period has been continued through it. */
 function withPeriods(downtime: Downtime, affected: Affected): Downtime {
   const { open, closed, lastGap, observedMs } = downtime
   const isOfKind = ({ kind }: DowntimePeriod): boolean => kind === affected.kind
@@ -117,7 +120,10 @@ function withPeriods(downtime: Downtime, affected: Affected): Downtime {
   }
 }
 
-/** Groups recover with the partitions that have just recovered, which is known more exactly than their own polls show. */
+/**
+ * Updates the periods of blocked groups. If partitions have recovered since `before`, the groups that are no longer
+ * blocked get the same end, because that time is more exact than the polls of the groups.
+ */
 function withGroups(downtime: Downtime, before: Downtime, present: Present): Downtime {
   const { closed, knownAt } = downtime
   const ends = closed.slice(before.closed.length).flatMap(({ kind, until = 0 }) => (kind === 'unwritable' ? until : []))
@@ -127,8 +133,9 @@ function withGroups(downtime: Downtime, before: Downtime, present: Present): Dow
 }
 
 /**
- * Drops the oldest closed periods, and advances `keptFrom` to their end. A reader that still needs that time queries it
- * once more in the previous record. A quarter of each limit is freed at once, so that this is rare.
+ * Drops the closed periods that have expired or exceed a limit, oldest first, and advances `keptFrom` to their end. When
+ * a reader sees `keptFrom` advance, it queries the dropped time in the previous record and keeps the result. A quarter of
+ * each limit is freed at once, so that the limits are seldom reached.
  */
 function withinLimits(downtime: Downtime, now: number): Downtime {
   const { closed, open } = downtime
@@ -143,6 +150,7 @@ function withinLimits(downtime: Downtime, now: number): Downtime {
   }
   const kept = closed.filter(({ until = 0 }) => until > keptFrom)
 
+  // Drop the subjects that no period has any more. That lowers the later subjects' indexes, and so their keys.
   const isUsed = new Uint8Array(downtime.subjects.length)
   for (const period of [...open, ...kept]) for (const key of period.keys) isUsed[subjectOf(key)] = 1
   let unused = 0

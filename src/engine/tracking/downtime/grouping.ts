@@ -103,7 +103,10 @@ export interface Regrouping {
   readonly startAcrossGap: (since: number) => number
 }
 
-/** The periods that follow the `open` ones of the same kind: those that have ended now, and those that last. */
+/**
+ * Compares the `open` periods of one kind with what is affected now. Returns what replaces them: the periods that have
+ * just ended, those that go on, and the new ones.
+ */
 export function regroup(
   open: readonly DowntimePeriod[],
   { affected, subjects, beforeGap, startAcrossGap }: Regrouping,

@@ -25,10 +25,11 @@ export interface FoundPeriod extends DowntimePeriod {
 const togetherMs = 10_000
 
 /**
- * The failures whose impact is not counted, as things stand. A failure without a witness counts all the same:
- * - if it began together with another such failure that is real. After a power failure, the first broker to return finds
- *   the others gone, but nothing shows that it was gone itself.
- * - while it is undecided, if a real period lasted beyond its start. A second failure is likely in a failing cluster.
+ * The broker failures whose impact is left out: those that are refuted, and those that are so far not presumed real.
+ * There are two exceptions for a failure that no responding server could have shown (`hadNoWitness`). It counts:
+ * - if it began together with another such failure that is real. After a power failure, the first broker to return
+ *   confirms the failures of the others, but nothing confirms its own.
+ * - while it is undecided, if real downtime lasted beyond its start, because a failing cluster is likely to fail again.
  */
 export const disbelievedFailures = ({ failures, open, closed }: DowntimeRecord): readonly BrokerFailure[] =>
   findDisbelieved(failures, open, closed)
@@ -48,6 +49,7 @@ const findDisbelieved = memoize(
   },
 )
 
+/** Returns a test for the periods that remain if these failures are left out. */
 function restsOnOtherThan(failures: readonly BrokerFailure[]): (period: DowntimePeriod) => boolean {
   const ids = new Set(failures.map(({ id }) => id))
   return ({ restsOn }) => restsOn.length === 0 || restsOn.some((id) => !ids.has(id))
@@ -65,6 +67,7 @@ const leftOut = {
 
 export type Selection = keyof typeof leftOut
 
+/** The periods of one kind that overlap the interval, as far as the record reaches: from `keptFrom` to `knownAt`. */
 export function periodsIn(
   record: DowntimeRecord,
   kind: DowntimeKind,
@@ -129,7 +132,10 @@ export interface SubjectTotals {
   readonly peak: Int32Array
 }
 
-/** `tolerated` returns how many of a subject's partitions may be affected before its time counts. */
+/**
+ * Adds up periods of one kind for each subject. `tolerated` returns how many of a subject's partitions may be affected
+ * before its time counts.
+ */
 export function totalsOf(
   { subjects: { length } }: DowntimeRecord,
   periods: readonly FoundPeriod[],
