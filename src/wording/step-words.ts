@@ -93,6 +93,7 @@ export function targetsText(step: Step): string {
   const isAny = needed === 1 && names.length > 1
   if (hostsOf(step).length > 0) return hostsText(hostsOf(step), isAny ? 'or' : 'and')
   if (kind === 'broker') return isAny ? anyBrokerText(names.map(Number)) : brokers(names.map(Number))
+  if (kind === 'topic') return list(names)
   // Write "ZooKeeper on node1" or "the controller on node1", unless the host name already shows the service, as `zk1`
   // does.
   const saysWhat = names.every((name) => /zk|zoo|controller|broker/i.test(name))

@@ -1,5 +1,6 @@
 /** The command line of `npm run trial -- simulate`. */
 import { parseArgs } from 'node:util'
+import { fromInput, print, wholeNumber } from './command-line.ts'
 import { kindOf, kinds, type KindName } from './draws.ts'
 import { fixedStories } from './fixed-stories.ts'
 import { play } from './play.ts'
@@ -10,6 +11,7 @@ import { YesShare } from './yes-share.ts'
 
 const usage = `npm run trial -- simulate [--kind KIND] [--stories N] [--seed S] [--only TEXT] [--no-shrink] [--share]
 npm run trial -- simulate [--kind KIND] --trace SEED|NAME|JSON
+npm run trial -- simulate --months N   # healthy months; --months 1 --help has their options
 
   --stories    how many stories to play (default 100), with the seeds from --seed (default 1) on
   --kind       plays only one kind of story; otherwise each seed draws its kind
@@ -18,30 +20,39 @@ npm run trial -- simulate [--kind KIND] --trace SEED|NAME|JSON
   --share      also counts the safe stops that get a yes, and lists why the others do not
   --trace      prints each change in a story: a seed, a name in fixed-stories.ts, or the story itself; may be repeated
 
+In a trace, "kill 1!" is an act. "a-0 3/32 stalled" is a partition, its leader, its ISR, and the outcome of a write.
+
 Kinds:
 ${Object.entries(kinds)
   .map(([name, { about }]) => `  ${name.padEnd(13)}${about}`)
   .join('\n')}`
 
-const print = (text: string): void => void process.stdout.write(`${text}\n`)
-
-const { values } = parseArgs({
-  options: {
-    stories: { type: 'string', default: '100' },
-    seed: { type: 'string', default: '1' },
-    kind: { type: 'string' },
-    share: { type: 'boolean', default: false },
-    'no-shrink': { type: 'boolean', default: false },
-    only: { type: 'string', default: '' },
-    trace: { type: 'string', multiple: true },
-    help: { type: 'boolean', default: false },
-  },
+const { values } = fromInput(() =>
+  parseArgs({
+    options: {
+      stories: { type: 'string', default: '100' },
+      seed: { type: 'string', default: '1' },
+      kind: { type: 'string' },
+      share: { type: 'boolean', default: false },
+      'no-shrink': { type: 'boolean', default: false },
+      only: { type: 'string', default: '' },
+      trace: { type: 'string', multiple: true },
+      help: { type: 'boolean', default: false },
+    },
+  }),
+)
+const kind = fromInput(() => {
+  if (values.kind === undefined || values.kind in kinds) return values.kind as KindName | undefined
+  throw new Error(`there is no kind "${values.kind}"`)
 })
-const kind = values.kind as KindName | undefined
 
-function storyNamed(name: string): Story | undefined {
+function storyNamed(name: string): Story {
   if (/^\d+$/.test(name)) return kinds[kind ?? kindOf(Number(name))].draw(Number(name))
-  return name.startsWith('{') ? (JSON.parse(name) as Story) : fixedStories[name]
+  const story = name.startsWith('{') ? (JSON.parse(name) as Partial<Story>) : fixedStories[name]
+  if (story === undefined) throw new Error(`fixed-stories.ts has no story "${name}"`)
+  if (story.setup?.topics === undefined || story.acts === undefined)
+    throw new Error('a story needs a setup with topics, and acts')
+  return story as Story
 }
 
 /** Leaves out a line that differs from the one before only in its times. */
@@ -55,8 +66,7 @@ function printChanges(): (line: string) => void {
 }
 
 async function traceStory(name: string): Promise<number> {
-  const story = storyNamed(name)
-  if (story === undefined) throw new Error(`fixed-stories.ts has no story "${name}"`)
+  const story = fromInput(() => storyNamed(name))
   print(storyText(story))
   const violations = await play(story, { trace: printChanges() })
   for (const { signature, second, detail } of violations) print(`\n${signature}\nAt ${second} s: ${detail}`)
@@ -72,7 +82,10 @@ async function searchStories(seed: number, stories: number): Promise<number> {
     seed,
     stories,
     kind,
-    optionsFor: (each) => ({ sample: (truth, exporter) => share?.sample(truth, exporter, each) }),
+    optionsFor(each) {
+      if (each > seed && (each - seed) % 50 === 0) print(`${each - seed} stories are played.`)
+      return { sample: (truth, exporter) => share?.sample(truth, exporter, each) }
+    },
     onFailure(failed, itsKind, violations) {
       tally.add(violations)
       for (const { signature, second, detail } of violations.filter(isSelected))
@@ -90,14 +103,11 @@ async function searchStories(seed: number, stories: number): Promise<number> {
   return findings.length
 }
 
-const isValid = (kind === undefined || kind in kinds) && /^\d+$/.test(values.seed) && /^[1-9]\d*$/.test(values.stories)
-
-if (values.help || !isValid) {
-  print(usage)
-  process.exitCode = values.help ? 0 : 2
-} else {
-  const { trace, seed, stories } = values
-  let violations = trace === undefined ? await searchStories(Number(seed), Number(stories)) : 0
+if (values.help) print(usage)
+else {
+  const { trace } = values
+  const [seed, stories] = [wholeNumber('seed', values.seed, 0), wholeNumber('stories', values.stories, 1)]
+  let violations = trace === undefined ? await searchStories(seed, stories) : 0
   for (const name of trace ?? []) violations += await traceStory(name)
   process.exitCode = violations === 0 ? 0 : 1
 }

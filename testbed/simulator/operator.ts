@@ -80,7 +80,8 @@ export class Operator {
       this.#waiting = []
       heal(cluster)
       for (const { id, process } of cluster.brokers) if (process === 'stopping') this.#restarts.set(id, 0)
-    }
+    } else if (act.do !== 'wait' && act.do !== 'wait-until-fresh')
+      throw new Error(`the story has the unknown act "${act.do}"`)
   }
 
   #follow({ action, kind, targets, needed }: Status['nextSteps'][number]): void {

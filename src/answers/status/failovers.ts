@@ -94,14 +94,18 @@ export function failoversOf(failovers: readonly Failover[], situation?: State): 
     .toReversed()
     .map(withNodeIds)
     .map(withoutUnconfirmedImpact)
-    .map((record) => ({
+    .map((record, i, newestFirst) => ({
       from: iso(record.from),
       until: isoOf(record.until),
       text: titleOf(record),
       ...(isUnconfirmedFailover(record) && { isUnconfirmed: true }),
       ...(record.hasGap === true && { hasGap: true }),
       steps: stepsOf(record),
-      costText: costText(record, record.until === undefined && (situation?.ledger.unwritable.count ?? 0) > 0),
+      costText: costText(
+        record,
+        record.until === undefined && (situation?.ledger.unwritable.count ?? 0) > 0,
+        newestFirst[i - 1],
+      ),
       cost: record.cost,
       dataLoss: record.dataLoss && { ...record.dataLoss, at: iso(record.dataLoss.at) },
       members: record.members.map(
@@ -190,7 +194,7 @@ function unconfirmedText({ totalSilence }: Failover): string {
  * The impact on clients as a sentence. `mayLast` says that writes still fail. The time is then a lower bound, because a
  * newer failover takes over the count.
  */
-function costText(failover: Failover, mayLast: boolean): string {
+function costText(failover: Failover, mayLast: boolean, next: Failover | undefined): string {
   if (isUnconfirmedFailover(failover)) return `${unconfirmedText(failover)}, so no impact is counted`
   const { cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 } = failover
   const { unwritable, unwritableMs, groups } = cost
@@ -198,12 +202,15 @@ function costText(failover: Failover, mayLast: boolean): string {
     return 'The impact is not known yet: no server that could confirm the failure responds'
   const earlier =
     earlierImpactMs > 0 ? `; ${durationText(Math.round(earlierImpactMs / 1_000))} of it before this failure` : ''
+  // Overlapping failovers divide the time, so this one's share may be much less than the outage.
+  const isShared = next !== undefined && next.from < (failover.until ?? Infinity) && next.cost.unwritableMs >= 500
+  const later = isShared ? '; later failures are counted separately' : ''
   const affectedFor = mayLast ? 'have been affected for at least ' : `were affected for ${boundOf(failover)}`
   const texts = [
     ...(dataLoss ? [failoverDataLossText(dataLoss)] : []),
     ...(unwritableMs >= 500
       ? [
-          `writes ${affectedFor}${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier})`,
+          `writes ${affectedFor}${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier}${later})`,
         ]
       : []),
     ...(groups.length > 0 ? [`${count(groups.length, 'consumer group')} blocked`] : []),

@@ -64,3 +64,13 @@ it.each([
   const record = { from: lostAt, until: lostAt + 46_000, quorumLostMs: 0, members: [broker('2', 'crash')], cost: none }
   expect(failoversOf([{ ...record, hasGap }]).map(failoverLine)).toEqual([line])
 })
+
+it.each([
+  [12_000, 'Writes were affected for 12 s (1 partition; later failures are counted separately)'],
+  [80_000, 'Writes were affected for 12 s (1 partition)'],
+])('says that its time is a share only if the next failure overlaps it (after %i ms)', (afterMs, text) => {
+  const cost = { ...none, unwritable: 1, unwritableMs: 12_000 }
+  const first = { from: lostAt, until: lostAt + 73_000, quorumLostMs: 0, members: [broker('1', 'crash')], cost }
+  const second = { ...first, from: lostAt + afterMs, until: lostAt + 99_000, members: [broker('2', 'crash')] }
+  expect(failoversOf([first, second]).at(-1)?.costText).toBe(text)
+})

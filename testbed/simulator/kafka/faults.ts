@@ -59,7 +59,10 @@ export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number):
       const hiddenBy = action === 'hide' ? 'network' : 'login'
       if (broker.hiddenSince === undefined || broker.hiddenBy !== hiddenBy) broker.hiddenSince = cluster.now
       broker.hiddenBy = hiddenBy
+      break
     }
+    default:
+      throw new Error(`the story has the unknown act "${String(action)}"`)
   }
   noteChange(cluster)
 }

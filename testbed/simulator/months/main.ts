@@ -1,5 +1,6 @@
 /** The command line of `npm run trial -- simulate --months`. */
 import { parseArgs } from 'node:util'
+import { fromInput, print, wholeNumber } from '../command-line.ts'
 import { drawMonth, monthDays } from './draw.ts'
 import { floodMinutes } from './floods.ts'
 import type { Month } from './month.ts'
@@ -20,23 +21,23 @@ Plays healthy months, and prints the pages, warnings and refused stops of each a
   --no-shrink  does not look for the shortest month that has the same page
   --trace      prints the workloads, and each change of the status`
 
-const print = (text: string): void => void process.stdout.write(`${text}\n`)
-
-const { values } = parseArgs({
-  options: {
-    months: { type: 'string', default: '1' },
-    seed: { type: 'string', default: '1' },
-    days: { type: 'string', default: String(monthDays) },
-    brokers: { type: 'string' },
-    only: { type: 'string' },
-    volume: { type: 'string' },
-    floods: { type: 'boolean', default: false },
-    exact: { type: 'boolean', default: false },
-    'no-shrink': { type: 'boolean', default: false },
-    trace: { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
-  },
-})
+const { values } = fromInput(() =>
+  parseArgs({
+    options: {
+      months: { type: 'string', default: '1' },
+      seed: { type: 'string', default: '1' },
+      days: { type: 'string', default: String(monthDays) },
+      brokers: { type: 'string' },
+      only: { type: 'string' },
+      volume: { type: 'string' },
+      floods: { type: 'boolean', default: false },
+      exact: { type: 'boolean', default: false },
+      'no-shrink': { type: 'boolean', default: false },
+      trace: { type: 'boolean', default: false },
+      help: { type: 'boolean', default: false },
+    },
+  }),
+)
 
 function monthOf(seed: number): Month {
   const month = {
@@ -101,18 +102,11 @@ async function playMonths(firstSeed: number, count: number): Promise<boolean> {
   return paging === 0
 }
 
-const isWithin = (text: string, min: number, max = Infinity): boolean =>
-  /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max
-const { months, seed, days, brokers = '3', volume = '1' } = values
-
-if (
-  values.help ||
-  !isWithin(months, 1) ||
-  !isWithin(seed, 0) ||
-  !isWithin(days, 1, monthDays) ||
-  !isWithin(brokers, 3) ||
-  !isWithin(volume, 1)
-) {
-  print(usage)
-  process.exitCode = values.help ? 0 : 2
-} else process.exitCode = (await playMonths(Number(seed), Number(months))) ? 0 : 1
+if (values.help) print(usage)
+else {
+  wholeNumber('days', values.days, 1, monthDays)
+  wholeNumber('brokers', values.brokers ?? '3', 3)
+  wholeNumber('volume', values.volume ?? '1', 1)
+  const isQuiet = await playMonths(wholeNumber('seed', values.seed, 0), wholeNumber('months', values.months, 1))
+  process.exitCode = isQuiet ? 0 : 1
+}
