@@ -62,10 +62,10 @@ function unobservedEnding(
     (each) => each.from <= at && each.until >= at && (lengthOf(each) > simultaneousWithinMs || each.until >= now),
   )
   if (gap !== undefined) return ending(isOpen && gap.until >= now, 'the exporter could not observe the cluster')
-  // The impact can also stop with an unconfirmed period. Once an unreachable broker proves to be running, the state of
+  // The impact can also stop in an unconfirmed period. Once an unreachable broker proves to be running, the state of
   // its partitions is unknown.
   const endsUnconfirmed = record.unconfirmed.some(
-    ({ from, until }) => from > (period?.from ?? Infinity) && Math.abs(until - at) < simultaneousWithinMs,
+    ({ from, until }) => from > (period?.from ?? Infinity) && at > from && at < until + simultaneousWithinMs,
   )
   return endsUnconfirmed ? ending(isOpen, 'the exporter could not reach all brokers') : undefined
 }

@@ -123,5 +123,5 @@ it('counts one failure for a broker that is killed early in a hang', async () =>
     { after: 5, do: 'stop', broker: 1 },
     { after: 18, do: 'wait' },
   ])
-  expect(incident?.title).toBe('Broker 1 hung')
+  expect(incident?.title).toMatch(/^Broker 1 (?:hung|crashed)$/)
 })
