@@ -1,6 +1,5 @@
 /** The shipped exporter with its own sources and timers, and what users read of it. */
 import type { CheckResult } from '../../src/commands/check/check-json.ts'
-import { settleMs } from '../../src/commands/check/observe.ts'
 import { resultOf } from '../../src/commands/check/result.ts'
 import { familiesOf, type ClusterView as View } from '../../src/server/cluster.ts'
 import { RunningSources } from '../../src/server/running-sources.ts'
@@ -9,14 +8,6 @@ import type { Entry } from '../../src/answers/journal/kinds.ts'
 import { render } from '../../src/outputs/metrics/render.ts'
 import { systemClock } from '../../src/model/time/instant.ts'
 import type { Store } from '../../src/engine/store.ts'
-import {
-  areBrokersProbed,
-  hasAllFacts,
-  mayTurnOutAlive,
-  unexplainedFollowers,
-  watchReplicasMs,
-  type Baseline,
-} from '../../src/engine/questions/readiness.ts'
 import { riskReportOf } from '../../src/answers/risks/report.ts'
 import { readMessage } from '../nights/oracle/receiver.ts'
 import type { EventOf } from '../nights/oracle/record.ts'
@@ -51,7 +42,6 @@ export class Exporter {
   readonly #store: Store
   readonly #view: View
   readonly #journal: JournalEntry[] = []
-  #baseline: Baseline | undefined
 
   constructor(flags: readonly string[]) {
     this.#stepped = new SteppedExporter(configOf(flags), {
@@ -109,6 +99,8 @@ export class Exporter {
   /** Throws if the exporter has logged an internal error, which a real process would survive. */
   atOneInstant(read: () => void): void {
     this.#stepped.throwIfFailed()
+    for (const { name, failure } of this.state.sources.values())
+      if (failure?.reason === 'internal') throw new Error(`the source ${name} has failed: ${failure.detail}`)
     this.#stepped.atOneInstant(read)
   }
 
@@ -164,17 +156,6 @@ export class Exporter {
   /** Undefined while the series is absent. */
   value(series: string): number | undefined {
     return this.seriesOf(series.split('{', 1)).get(series)
-  }
-
-  /** Whether a `check --timeout=1m` that began with this process would end now. Call this once a second. */
-  isCheckOver(): boolean {
-    const { state } = this.#store
-    this.#baseline ??= areBrokersProbed(state) ? state : undefined
-    const progress = { baseline: this.#baseline, mayReadTopicConfigs: true, level: () => this.status().level }
-    const elapsedMs = state.at.mono - state.judgement.startedAt
-    if (elapsedMs < watchReplicasMs && unexplainedFollowers(state).length > 0) return false
-    const hasSettled = elapsedMs >= settleMs && !mayTurnOutAlive(state)
-    return hasSettled || hasAllFacts(state, progress)
   }
 
   /** What `check` would say with the facts that this exporter has. */

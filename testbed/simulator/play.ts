@@ -20,7 +20,7 @@ export interface PlayOptions {
   /** Is called every `sampleEveryMs`. */
   readonly sample?: (truth: Truth, exporter: Exporter) => void
   /** Is called every second. The story ends when it returns true. */
-  readonly isOver?: (truth: Truth, exporter: Exporter) => boolean
+  readonly isOver?: (truth: Truth, exporter: Exporter, world: World) => boolean
 }
 
 const sampleEveryMs = 4_000
@@ -74,7 +74,7 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
         if (cluster.now % sampleEveryMs === 0) sample?.(truth, exporter)
       })
       trace?.(traceLine(cluster, acts, checker.status))
-      if ((until !== undefined && checker.violations.has(until)) || isOver?.(truth, exporter) === true) break
+      if ((until !== undefined && checker.violations.has(until)) || isOver?.(truth, exporter, world) === true) break
       if (cluster.now > mayEndAt && isSettled(truth, exporter, world.servers.brokers)) break
       operator.requestTurns((question, answer) => checker.checkTurn(question, answer), recordError)
     }

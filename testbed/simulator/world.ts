@@ -57,7 +57,7 @@ export class World {
   /** Starts the exporter at a random moment of the current second, which decides when its sources poll. */
   async start(): Promise<Exporter> {
     await passUntil(now() + this.random.below(stepMs - 100))
-    const exporter = new Exporter(this.#flags())
+    const exporter = new Exporter(this.flags())
     await finish(exporter.restore())
     exporter.start()
     return (this.exporter = exporter)
@@ -102,7 +102,7 @@ export class World {
     if (this.exporter === undefined) return
     this.cluster.isCanaryWriting = this.#hasCanary
     this.truth.canarySince = this.cluster.now + stepMs
-    this.exporter.reload(this.#flags())
+    this.exporter.reload(this.flags())
   }
 
   stop({ downSeconds, keepsState }: Omit<ExporterRestart, 'do'>): void {
@@ -139,14 +139,14 @@ export class World {
     // The exporter's modules outlive the story, so the work that they have queued must end.
     await passUntil(now() + stepMs)
     if (before.every(({ until }) => until === undefined)) return { before: [], after: [] }
-    const next = new Exporter(this.#flags())
+    const next = new Exporter(this.flags())
     await finish(next.restore())
     const after = next.incidents()
     await finish(next.stop())
     return { before, after }
   }
 
-  #flags(): readonly string[] {
+  flags(): readonly string[] {
     const { cluster } = this
     const { setup, acts } = this.#story
     const bootstrapServers = cluster.brokers.filter(({ id }) => isBootstrapServer(cluster, id))

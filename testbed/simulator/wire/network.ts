@@ -97,8 +97,8 @@ class Connection extends EventEmitter {
 
   readonly cork = ignore
   readonly uncork = ignore
-  readonly unref = ignore
-  readonly resume = ignore
+  readonly unref = (): this => this
+  readonly resume = (): this => this
 
   update(): void {
     const [link, isDown] = [this.#port.link(), this.#port.process() === 'down']
