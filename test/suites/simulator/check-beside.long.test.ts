@@ -35,9 +35,10 @@ describe('check beside a running exporter, while a fault lasts', () => {
 
   const { 'slow-brokers-hang': allHang, ...stories } = fixedStories
 
-  // ZooKeeper's heartbeats make the running exporter suspect its own network. A check is too short to see them.
+  // ZooKeeper's heartbeats make the running exporter suspect its own network.
   it('is critical while all brokers hang, where the status is unknown', async () => {
-    const { status, check } = await checkBeside(allHang!)
+    if (allHang === undefined) throw new Error('the story is gone')
+    const { status, check } = await checkBeside(allHang)
     expect([status.level, check.level]).toEqual(['unknown', 'critical'])
   })
 
