@@ -34,7 +34,7 @@ export interface Doubted {
 }
 
 export interface StateChange {
-  /** The previous sample, unless a gap has followed it. */
+  /** The previous sample. Undefined if the cluster was not observed for a time after that sample. */
   readonly last: ImpactSample | undefined
   /** The earliest start of a state that this sample is the first to show. */
   readonly since: number

@@ -46,7 +46,7 @@ const almostFull = {
     name: 'KafkaDiskAlmostFull',
     summary: "A broker's disk will be full within an hour.",
     severity: 'critical',
-    // A short wait, because the forecast itself has waited for the growth to last.
+    // The alert waits only briefly, because the forecast has already waited for the growth to last.
     forMs: 10_000,
     isOver: isTrendKnown,
     when: 'a volume will fill within 15 minutes, or within an hour and is unusually full, by its growth in the last 10 minutes',

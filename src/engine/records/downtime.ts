@@ -21,7 +21,10 @@ export const keysPerSubject = 2 ** 24
 
 export const subjectOf = (key: number): number => Math.floor(key / keysPerSubject)
 
-/** The partitions or groups that fared alike. A partition is in at most one period of each kind at a time. */
+/**
+ * A time in which some partitions or groups were affected in the same way. A partition is in at most one period of each
+ * kind at a time.
+ */
 export interface DowntimePeriod {
   readonly kind: DowntimeKind
   readonly from: number

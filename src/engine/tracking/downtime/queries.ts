@@ -124,7 +124,7 @@ export const indexesOf = memoize((subjects: readonly Subject[]) => new Map(subje
 export interface SubjectTotals {
   /** The time during which at least one of its partitions was affected. */
   readonly ms: Float64Array
-  /** The longest uninterrupted part of that time. */
+  /** The longest uninterrupted part of `ms`. */
   readonly longestMs: Float64Array
   /** When the first partition was affected. */
   readonly from: Float64Array

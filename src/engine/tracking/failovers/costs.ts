@@ -33,7 +33,7 @@ export function sumOfCosts(a = noCost, b = noCost): FailoverCost {
   }
 }
 
-/** The part of a period that a failover explains. */
+/** The part of a period of downtime that a failover explains, and that may therefore count towards its cost. */
 interface Claim extends Interval {
   readonly failover: Failover
   readonly period: FoundPeriod
@@ -131,7 +131,7 @@ export function withCosts(failovers: readonly Failover[], before: Downtime, now:
     return {
       ...record,
       cost: { ...sumOfCosts(record.unrecordedCost, cost), unwrittenRecords: record.cost.unwrittenRecords },
-      // In any failure the impact can seem to begin a poll before the failover, so a shorter lead is not reported.
+      // Impact from before the failure is reported only from `minOutageMs` on. Less can come from the order of the polls.
       ...(record.unrecordedCost === undefined && { earlierImpactMs: earlierMs >= minOutageMs ? earlierMs : undefined }),
     }
   })
