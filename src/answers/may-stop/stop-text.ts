@@ -305,6 +305,10 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
         ? watchQuorum(phrases)
         : 'List each server in --zookeeper.server, and allow mntr.',
   }),
+  nothing_responds: (phrases) => ({
+    text: `no server responds to the exporter, so it is not known which servers of ${phrases.quorum} are voting`,
+    todo: 'They may still be running: check from another host.',
+  }),
   voter_silent: (phrases) => ({ text: `another server of ${phrases.quorum} has just stopped responding, or is slow` }),
   voters_unconfirmed: () => assumptionTexts.quorum_idle,
   weights_unknown: () => ({
@@ -538,12 +542,12 @@ export function canWait({ against }: StopVerdict): boolean {
 }
 
 /**
- * The objections to show. For a single node that does not respond, `margin_unknown` is left out unless it is the only
- * one, because there are no other voters to ask about.
+ * The objections to show. For a single node that does not respond, those about who is voting are left out unless there
+ * is no other objection, because there are no other voters to ask about.
  */
 function worthSaying(state: State, objections: readonly Objection[]): readonly Objection[] {
   if (state.judgement.reachable !== false || !isSingleNode(state)) return objections
-  const others = objections.filter(({ cause }) => cause !== 'margin_unknown')
+  const others = objections.filter(({ cause }) => cause !== 'margin_unknown' && cause !== 'nothing_responds')
   return others.length > 0 ? others : objections
 }
 

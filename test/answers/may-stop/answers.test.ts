@@ -592,6 +592,16 @@ describe('ZooKeeper', () => {
     expect(premise(answerTo(store, 'zookeeper=zk1'), 'election')).toBeUndefined()
   })
 
+  it('does not take the quorum for lost if no server at all responds, because only the exporter may be cut off', () => {
+    const store = watching(dead(), leads(1), follows()).receives('zookeeper', ensemble(dead(), dead(), dead()))
+    expect(outcome(store, 'zookeeper=zk2')).toBe('yes')
+    store.receives('liveness', liveness({ 1: down(), 2: down(), 3: down() }))
+    expect(ask(store, 'zookeeper=zk2')).toMatchInlineSnapshot(
+      `"unknown: Not known: no server responds to the exporter, so it is not known which servers of ZooKeeper are voting. They may still be running: check from another host. To proceed anyway: --accept=unreachable."`,
+    )
+    expect(outcome(store, 'zookeeper=zk2&accept=unreachable')).toBe('yes')
+  })
+
   it('without a quorum only the servers that are down may stop', () => {
     const store = watching(follows(), leads(2), follows()).receives('zookeeper', ensemble(dead(), dead(), notServing))
     expect(ask(store, 'zookeeper=zk1')).toMatchInlineSnapshot(`"yes: Yes. This stop makes nothing worse."`)

@@ -156,6 +156,7 @@ const rules = {
   quorum_in_doubt: { reason: 'unproven-quorum', answer: 'unknown' },
   voters_unknown: { reason: 'unproven-quorum', answer: 'unknown' },
   margin_unknown: { reason: 'unproven-quorum', answer: 'unknown' },
+  nothing_responds: { reason: 'unreachable', answer: 'unknown' },
   voter_silent: { reason: 'unproven-quorum', answer: 'unknown' },
   voters_unconfirmed: { reason: 'unproven-quorum', answer: 'unknown', isLasting: true },
   weights_unknown: { reason: 'unproven-quorum', answer: 'unknown' },

@@ -245,7 +245,7 @@ function withoutVoters(situation: Situation, stop: Stop, held: Stop): PremiseRes
     const voters = situation.history.quorums.kraft?.voters?.map(String) ?? []
     const all = [...voters, ...(situation.view.quorum?.value.controllers.keys() ?? [])]
     const answers = (names: readonly string[]) => names.map((name) => controllerAnswers(situation, name))
-    return judgeLostQuorum('kraft', answers(named), answers(all))
+    return judgeLostQuorum(situation, 'kraft', answers(named), answers(all))
   }
   const voting = (names: Iterable<string>): number =>
     [...names].filter((name) => mayBeVoting(situation, verdict, name)).length
@@ -367,13 +367,16 @@ function controllerAnswers({ history, view, judgement }: Situation, name: string
 
 /**
  * Judges a stop while the quorum is already lost. If some voters are down, every running voter is needed to regain the
- * majority. If all voters are running and still elect no leader, a restart may help and is allowed.
+ * majority. If all voters are running and still elect no leader, a restart may help and is allowed. If no server at
+ * all responds, only the exporter may be cut off, and the voters may still be a quorum.
  */
 function judgeLostQuorum(
+  { judgement }: Situation,
   quorum: QuorumKind,
   namedAnswer: readonly (boolean | undefined)[],
   allAnswer: readonly (boolean | undefined)[],
 ): PremiseResult {
+  if (judgement.reachable !== true && !allAnswer.includes(true)) return fails({ cause: 'nothing_responds', quorum })
   if (namedAnswer.includes(true) && allAnswer.includes(false)) return fails({ cause: 'quorum_needs_it', quorum })
   return namedAnswer.includes(undefined) ? fails({ cause: 'margin_unknown', quorum }) : holds
 }
@@ -407,7 +410,7 @@ function zookeeperMajority({ situation, stop, held }: StopQuestion): PremiseResu
   if (verdict?.available === false) {
     const answers = (address: string): boolean => view.zookeeper?.value.servers.get(address)?.failure === undefined
     const all = view.zookeeper?.value.addresses.filter(isVoter) ?? []
-    return judgeLostQuorum('zookeeper', named.map(answers), all.map(answers))
+    return judgeLostQuorum(situation, 'zookeeper', named.map(answers), all.map(answers))
   }
   const withHeld = [...named, ...[...held.zookeepers].filter(isVoter)]
   if (verdict?.weighted !== undefined) return byWeights(situation, verdict, verdict.weighted, withHeld)
