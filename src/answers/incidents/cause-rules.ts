@@ -63,14 +63,14 @@ const symptomRules = {
     symptom.kind === 'session_expired' && fault.serverFailure !== undefined && shareServer(symptom, fault),
 
   /**
-   * A broker's failure explains a stall that ends within `minOutageMs` (5 s) after Kafka has dropped the broker,
-   * because writes wait for a failed follower until then. An unconfirmed failure explains no stall: writes do not wait
-   * for a broker that only the exporter cannot reach.
+   * A broker's failure explains a degraded broker that recovers within `minOutageMs` (5 s) after Kafka has dropped the
+   * failed one, because writes wait for a failed follower until then. An unconfirmed failure explains no stall: writes
+   * do not wait for a broker that only the exporter cannot reach.
    */
   waitsForLostBroker: (symptom, { kind, serverFailure, until }) =>
     serverFailure?.kind === 'broker' &&
     kind !== 'unconfirmed' &&
-    isStall(symptom) &&
+    symptom.degraded !== undefined &&
     symptom.seenUntil <= (serverFailure.givenUpAt ?? until) + minOutageMs,
 
   /** No ISR can change without a controller, so every broker that waits for one looks broken. */
@@ -143,8 +143,6 @@ function beganDuring(candidate: CandidateCause, { earliest, until, serverFailure
  */
 const expectedUntil = (symptom: CandidateCause, fault: CandidateCause): number =>
   isOfDisk(fault) && traitsOf(symptom).about === 'replication' ? fault.from : fault.until
-
-const isStall = ({ degraded, kind }: CandidateCause): boolean => degraded !== undefined || kind === 'link_broken'
 
 const rankOf = (candidate: CandidateCause): number => evidenceRanks.indexOf(traitsOf(candidate).evidence)
 

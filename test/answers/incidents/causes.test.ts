@@ -94,6 +94,7 @@ describe.each(Object.entries(signs))('the rule %s', (name, [matches, butNot, dif
 
 it.each<[why: string, facts: Facts]>([
   ['a stall beside a broker that only the exporter misses', { ...hidden, degraded: [notWriting(1, 20, 50)] }],
+  ['a broken link between two other brokers', { ...crashed, faults: [fault('link_broken', [1, 3], 0, 12)] }],
   ['a controller that stays down after the recovery', { ...crashed, faults: [fault('controller_down', [], 20, 200)] }],
   ['a stall that outlasts a rejected certificate', { faults: [certificate], degraded: [notWriting(1, 20, 200)] }],
 ])('no rule hides %s', (_, facts) => expect(signRulesIn(facts)).toEqual([]))
