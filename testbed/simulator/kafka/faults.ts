@@ -10,7 +10,7 @@ import {
   type Cluster,
   type LinkFailure,
 } from './cluster.ts'
-import { beginEpoch, isActive, setProcess } from './step.ts'
+import { beginEpoch, isActive, resign, setProcess } from './step.ts'
 import { flood } from './volumes.ts'
 
 export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number): void {
@@ -113,6 +113,7 @@ export function setVoter(cluster: Cluster, number: number, isUp: boolean): void 
   else if (voter !== undefined && voter.isUp !== isUp) {
     voter.isUp = isUp
     voter.since = cluster.now
+    if (isUp) resign(cluster, voter.id)
     noteChange(cluster)
   }
 }

@@ -7,6 +7,7 @@ import {
   hasMajority,
   isAlive,
   isOnFailedDisk,
+  isVoter,
   leaderState,
   log,
   noteChange,
@@ -87,7 +88,14 @@ export function setProcess(cluster: Cluster, broker: Broker, process: Broker['pr
   broker.process = process
   broker.isSlow = false
   broker.since = cluster.now
+  // A controller loses its leadership with its process, even if the next process starts within the same second.
+  if (process === 'starting' && isVoter(cluster, broker.id)) resign(cluster, broker.id)
   noteChange(cluster)
+}
+
+/** Ends the voter's leadership of the quorum, if it has it. */
+export function resign(cluster: Cluster, voterId: number): void {
+  if (cluster.quorumLeader === voterId) cluster.quorumLeader = undefined
 }
 
 function runProcess(cluster: Cluster, broker: Broker): void {
