@@ -74,6 +74,8 @@ export const bounds = {
    * s.
    */
   causeMs: 55_000,
+  /** src/answers/incidents/cause-rules.ts: replication may take this long to resume after a failed disk. */
+  resumeMs: 20_000,
   /** After an unclean exit, clients recover within the session timeout plus this: an election, and their own retries. */
   afterSessionMs: 9_000,
   /** An incident ends this soon after the recovery. It stays open for a while, so that a relapse belongs to it. */

@@ -165,6 +165,17 @@ const continuesLoss = (fault: Injection, earlier: Injection): boolean =>
   earlier.until + bounds.exitMs >= fault.from &&
   earlier.servers.some((server) => fault.servers.includes(server))
 
+/**
+ * Whether a failed disk may still account for this fault's symptoms. The disk also stalls the replication of its broker,
+ * so a broken link is a second fault only once it has outlasted that stall.
+ */
+const hidesBehindDisk = (fault: Injection, other: Injection, period: Period): boolean =>
+  fault.type === 'network' &&
+  other.type === 'failed disk' &&
+  other.from < fault.until &&
+  other.servers.some((server) => fault.servers.includes(server)) &&
+  Math.min(fault.until, period.until) <= other.from + bounds.resumeMs
+
 function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): Iterable<Objection> {
   const listed = incident.causes.flatMap(claimsOf)
   const episodes = incident.servers.map((episode): Claim => ({
@@ -176,7 +187,7 @@ function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): It
   // The exporter may see a server failure before it has to, so the listed faults count as seen too.
   const seen = faults.filter((each) => isEvidentIn(period, each) || listed.some((claim) => names(claim, each)))
   for (const fault of faults.filter((each) => isEvidentIn(period, each))) {
-    if (seen.some((earlier) => continuesLoss(fault, earlier))) continue
+    if (seen.some((other) => continuesLoss(fault, other) || hidesBehindDisk(fault, other, period))) continue
     // A stop is no fault, and neither is the kill that repairs a listed one. The server's own episode is enough.
     const mayBeWork = fault.type.endsWith('stop') || (fault.type === 'kill' && listed.some((c) => isAbout(c, fault)))
     const claims = (mayBeWork ? [...listed, ...episodes] : listed).filter((claim) => names(claim, fault))

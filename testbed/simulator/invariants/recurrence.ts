@@ -25,7 +25,8 @@ const faultsOf = ({ chronicle }: Truth, id: number): readonly Injection[] =>
  * all of them, and they exceed the threshold even if each was measured a second short.
  */
 function unstableSince(truth: Truth, id: number): number | undefined {
-  const { now, watchedSince } = truth.cluster
+  const { now } = truth.cluster
+  const watchedSince = Math.max(truth.cluster.watchedSince, truth.sight.stalledUntil)
   const faults = faultsOf(truth, id)
   if (faults.length < truth.chronicle.injections.length || faults.some(({ type }) => type !== 'pause')) return undefined
   const seen = faults.filter(
