@@ -28,6 +28,10 @@ const immediate: readonly ChangeKind[] = ['config', 'created', 'partitions_added
 
 export function* changesWereActs({ truth, outputs }: Moment): Iterable<Objection> {
   for (const { subject, kind, key = '', from, until, items } of outputs.exporter.state.changes.entries) {
+    // A broker without replicas that stops and starts looks like one that is removed and added again.
+    const seemedRemoved = ({ name }: { readonly name: string }): boolean =>
+      truth.chronicle.seemedRemoved.some(({ id, at }) => String(id) === name && at <= storyTimeOf(until))
+    if (subject === 'broker' && (kind === 'removed' || kind === 'added') && items.every(seemedRemoved)) continue
     const what = `${subject} ${kind}`
     const detail = `${key} ${JSON.stringify(items)} between ${storyTimeOf(from)} and ${storyTimeOf(until)} ms`
     const acts = truth.acts.filter((act) => explainedBy[kind]?.includes(act.do) === true)
