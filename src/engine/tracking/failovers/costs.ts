@@ -69,13 +69,16 @@ function claimsOf(failover: Failover, periods: readonly FoundPeriod[], downtime:
 
 /**
  * The failover that gets the moment `at`. The first choice is one that is in progress then, the second one that is over,
- * and the last one that has yet to begin. Among equals it is the one whose server failed last.
+ * and the last one that has yet to begin. Among equals it is the one whose server failed last, and then the one
+ * that began last.
  */
 function ownerAt(at: number, claims: readonly Claim[]): Failover | undefined {
   const rankOf = ({ failover: { from, until = Infinity } }: Claim): number => (at < from ? 0 : at < until ? 2 : 1)
   const lastFailure = ({ failedAt, failover }: Claim): number =>
     failedAt.findLast((time) => time <= at) ?? -failover.from
-  return claims.toSorted((a, b) => rankOf(a) - rankOf(b) || lastFailure(a) - lastFailure(b)).at(-1)?.failover
+  return claims
+    .toSorted((a, b) => rankOf(a) - rankOf(b) || lastFailure(a) - lastFailure(b) || a.failover.from - b.failover.from)
+    .at(-1)?.failover
 }
 
 /** The failover with its start and end at the times at which the record of downtime has them. */
@@ -121,13 +124,16 @@ export function withCosts(failovers: readonly Failover[], before: Downtime, now:
   const inDoubt = pending.flatMap(({ id }) => before.closed.filter(({ restsOn }) => restsOn.includes(id)))
   const undecided = [...before.open, ...now.open, ...pending, ...inDoubt]
   const finalUntil = Math.min(now.knownAt, ...undecided.map(({ from }) => from))
-  const mayChange = (record: Failover): boolean => {
+  const endsAfter = (at: number) => (record: Failover) => {
     const { until } = onPresentClock(record)
-    return until === undefined || (until >= finalUntil && until <= now.knownAt)
+    return until === undefined || (until >= at && until <= now.knownAt)
   }
-  if (!records.some(mayChange)) return records
-  const from = Math.min(...records.filter(mayChange).map((record) => onPresentClock(record).from)) - chronicMs
-  const costs = costsIn(now, { from, until: Infinity }, records)
+  const startOf = (some: readonly Failover[]): number => Math.min(...some.map((each) => onPresentClock(each).from))
+  const unfinished = records.filter(endsAfter(finalUntil))
+  if (unfinished.length === 0) return records
+  // A record of repeated failures begins with the first one, so it shares its time with the failovers in between.
+  const mayChange = endsAfter(Math.min(finalUntil, startOf(unfinished)))
+  const costs = costsIn(now, { from: startOf(records.filter(mayChange)) - chronicMs, until: Infinity }, records)
   return records.map((record, i) => {
     const { cost, earlierMs = 0 } = costs[i] ?? {}
     if (!mayChange(record)) return record

@@ -244,6 +244,14 @@ describe('failovers', () => {
     expect(cluster.counted).toEqual([['kind="broker",cause="crash"', 4]])
   })
 
+  it('counts a hang between two crashes once', () => {
+    const cluster = new Cluster()
+    for (const reason of ['refused', 'timeout', 'refused'] as const)
+      cluster.for(18, { 2: reason }).for(4, { 2: reason }, [1, 3]).for(60, {})
+    const [between, crashes] = cluster.records.map(({ cost }) => Math.round(cost.unwritableMs / 1_000))
+    expect([between, crashes]).toEqual([18, 36])
+  })
+
   it.each([
     ['killed', 18, ['2 crash x2 ...']],
     ['stopped', 0, ['2 crash', '2 clean_stop ...']],
