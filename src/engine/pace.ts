@@ -15,13 +15,23 @@ const alertPaceDurationMs = 60_000
 /** New leaders report their offsets, and their followers fetch again, within this time after a change. */
 const settlesWithinMs = 5_000
 
+/** The waits for an undecided broker (subjects/brokers/undecided.ts) end within this time after a change. */
+const decidedWithinMs = 2_000
+
 /** The sources whose facts show stalled writes. */
 const stallSources: readonly FactName[] = ['offsets', 'replicas']
 
 /** The pace depends on changes, not on health: a cluster that stays degraded for days without a change is calm. */
 export function paceMode(history: History, alertedAt: number, now: number): 'calm' | 'alert' {
-  const last = Math.max(lastChangeAt(history, alertedAt), history.stalls.changedAt)
-  return now - last < alertPaceDurationMs ? 'alert' : 'calm'
+  return unchangedMs(history, alertedAt, now) < alertPaceDurationMs ? 'alert' : 'calm'
+}
+
+export function hasJustChanged(history: History, alertedAt: number, now: number): boolean {
+  return unchangedMs(history, alertedAt, now) < decidedWithinMs
+}
+
+function unchangedMs(history: History, alertedAt: number, now: number): number {
+  return now - Math.max(lastChangeAt(history, alertedAt), history.stalls.changedAt)
 }
 
 /**

@@ -5,6 +5,8 @@
  * While the cluster is steady (engine/steady.ts), a fact that repeats the last one is not judged at once. The store
  * keeps each source's newest repeat, and catches up before anything else happens: a new fact, a request, or a fact
  * going stale. So a change is judged as promptly, and from the same state, as if every repeat had been judged.
+ *
+ * In any other cluster, repeats are judged about once a second, except just after a change (`#isRedundant`).
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ClientFiles } from '../model/settings/client-files.ts'
@@ -23,7 +25,7 @@ import { judge, type Judgement } from './judgement.ts'
 import { firstHistory, forgetSource, type History } from './history.ts'
 import { withMaintenance } from './tracking/faults/maintenance.ts'
 import { nextTurns, serversInMaintenance } from './tracking/turn-phases.ts'
-import { bulkPaceMode, paceMode } from './pace.ts'
+import { bulkPaceMode, hasJustChanged, paceMode } from './pace.ts'
 import { isAnyWaitOver } from './subjects/brokers/undecided.ts'
 import { repeatsTopology } from './subjects/partitions/topology.ts'
 import { nextPodRestarts } from './tracking/pod-restarts.ts'
@@ -140,11 +142,8 @@ const repeatingSources: ReadonlySet<FactName> = new Set([
  */
 const inertSources: ReadonlySet<FactName> = new Set(['logs', 'coordinators', 'epochs', 'elr', 'certificates'])
 
-/**
- * These sources poll several times a second. A repeated fact of theirs is dropped if it follows the previous one too
- * closely.
- */
-const frequentSources: ReadonlySet<FactName> = new Set(['liveness', 'logs'])
+/** These sources poll several times a second. Their repeats are judged at most once in `minRepeatIntervalMs`. */
+const frequentSources: ReadonlySet<FactName> = new Set(['liveness', 'logs', 'topology'])
 const minRepeatIntervalMs = 900
 
 /** If the two clocks drift apart by more than this between two judgements, the system clock was set. */
@@ -408,8 +407,8 @@ export class Store {
   /** Accepts the reports of different sources, and judges once. */
   acceptAll(all: readonly Report[]): void {
     const now = this.#now()
-    const reports = all.filter((report) => !this.#isTooSoon(report))
-    const canWait = reports.every((report) => this.#canWait(report, now))
+    const reports = all.every((report) => this.#isRedundant(report, now)) ? [] : all
+    const canWait = reports.every((report) => this.#mayPostpone(now) && this.#isRepeat(report))
     try {
       if (!canWait) this.catchUp()
     } finally {
@@ -432,18 +431,20 @@ export class Store {
   }
 
   #isRepeat({ name, fact }: Report): boolean {
-    return fact !== undefined && fact === this.#lastFact(name)?.value && repeatingSources.has(name)
+    if (fact === undefined) return false
+    if (name === 'topology') return this.#isSameTopology(fact as Topology)
+    return fact === this.#lastFact(name)?.value && repeatingSources.has(name)
   }
 
-  #isTooSoon(report: Report): boolean {
-    const sinceLastMs = report.startedAt.mono - (this.#lastFact(report.name)?.at.mono ?? -Infinity)
-    return frequentSources.has(report.name) && sinceLastMs < minRepeatIntervalMs && this.#isRepeat(report)
-  }
-
-  #canWait(report: Report, now: Instant): boolean {
-    const { name, fact } = report
-    if (name !== 'topology') return this.#isRepeat(report) && this.#mayPostpone(now)
-    return fact !== undefined && this.#mayPostpone(now) && this.#isSameTopology(fact as Topology)
+  /**
+   * Whether a report may be dropped, because it repeats a fact that is less than a second old. Just after a change,
+   * every poll counts: a repeat then shows that the change was no clean shutdown, or that no leader has been elected.
+   */
+  #isRedundant(report: Report, now: Instant): boolean {
+    const { name, startedAt, isRequested = false } = report
+    const sinceLastMs = startedAt.mono - (this.#lastFact(name)?.at.mono ?? -Infinity)
+    if (isRequested || !frequentSources.has(name) || sinceLastMs >= minRepeatIntervalMs) return false
+    return !hasJustChanged(this.#state.history, this.#alertedAt, now.mono) && this.#isRepeat(report)
   }
 
   /** Judges now, without a new fact, because facts go stale as time passes. Call this before answering a request. */

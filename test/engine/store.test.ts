@@ -188,15 +188,62 @@ describe('facts that arrive together', () => {
   })
 })
 
-describe('in a calm cluster', () => {
-  const countSteps = (store: TestStore): (() => number) => {
-    let steps = 0
-    store.store.subscribe(() => steps++)
-    return () => steps
+function countSteps(store: TestStore): () => number {
+  let steps = 0
+  store.store.subscribe(() => steps++)
+  return () => steps
+}
+
+describe('in an outage', () => {
+  const oneDown = liveness({ 1: down(), 2: up(), 3: up() })
+  const report = (store: TestStore, name: Report['name'], fact: unknown, isRequested = false): Report => ({
+    name,
+    fact,
+    startedAt: store.now,
+    tookMs: 0,
+    failure: undefined,
+    isRequested,
+  })
+  /** Polls at alert pace, and returns the number of judgements. */
+  const poll = (store: TestStore, ms: number): number => {
+    const steps = countSteps(store)
+    for (let at = 250; at <= ms; at += 250) {
+      const probes = report(store.pass(250), 'liveness', oneDown)
+      store.store.acceptAll(at % 500 === 0 ? [probes, report(store, 'topology', cluster)] : [probes])
+    }
+    return steps()
+  }
+  const unchanged = (): TestStore => {
+    const store = healthy().receives('liveness', oneDown)
+    poll(store, 3_000)
+    return store.receives('liveness', oneDown).receives('topology', cluster)
   }
 
+  it('every poll is judged just after the change', () => {
+    expect(poll(healthy().pass(10_000).receives('liveness', oneDown), 1_750)).toBe(7)
+  })
+
+  it('repeats are judged about once a second later on', () => {
+    const store = unchanged()
+    poll(store, 1_000)
+    expect(poll(store, 10_000)).toBe(10)
+  })
+
+  it('a new leader is judged at once', () => {
+    const failedOver = topology({ topics: { t: [{ leader: 2, replicas: [1, 2], isr: [2] }] } })
+    expect(unchanged().pass(1).receives('topology', failedOver).state.view.topology?.value).toEqual(failedOver)
+  })
+
+  it('a repeat that may-stop has requested renews the fact', () => {
+    const store = unchanged().pass(1)
+    store.store.acceptAll([report(store, 'topology', cluster, true)])
+    expect(store.state.view.topology?.at).toEqual(store.now)
+  })
+})
+
+describe('in a calm cluster', () => {
   it('unchanged liveness that is polled twice a second is judged once a second, and never goes stale', () => {
-    const store = healthy()
+    const store = healthy().pass(2_000).receives('liveness', allUp)
     const steps = countSteps(store)
     for (let poll = 0; poll < 120; poll++) {
       store.pass(500).receives('liveness', allUp)
@@ -206,7 +253,7 @@ describe('in a calm cluster', () => {
   })
 
   it('changed liveness is judged immediately', () => {
-    const store = healthy()
+    const store = healthy().pass(2_000).receives('liveness', allUp)
     const steps = countSteps(store)
     store.pass(1).receives('liveness', allUp).receives('liveness', allDown)
     expect(steps()).toBe(1)

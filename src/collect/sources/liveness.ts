@@ -177,10 +177,7 @@ export class LivenessSource implements Source<Liveness> {
     // Return the previous object if the result is unchanged. Each topology brings a new list of known brokers, which
     // rarely changes the result.
     const last = this.#areResponseTimesDue ? undefined : this.#last?.result
-    const isSame =
-      [...targets.values()].every(({ up }) => up) &&
-      isDeepStrictEqual({ ...result, responseTimes: last?.responseTimes }, last)
-    if (last !== undefined && isSame) return last
+    if (last !== undefined && isDeepStrictEqual({ ...result, responseTimes: last.responseTimes }, last)) return last
     this.#last = { result: { ...result, responseTimes: this.#responseTimes() }, at: this.#options.clock().mono }
     return this.#last.result
   }

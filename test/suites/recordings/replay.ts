@@ -58,7 +58,7 @@ class Player {
   readonly #stateFile: string
   readonly #timeline = new Timeline()
   readonly #outputs = new Outputs(this.#timeline)
-  /** By request: lets it go on, and resolves when it is answered. */
+  /** For each request that waits for its polls: lets it go on, and resolves when it is answered. */
   readonly #turnRequests = new Map<number, () => Promise<void>>()
   readonly #disagreements: string[] = []
   #witnesses = 0
@@ -167,7 +167,8 @@ class Player {
       case 'poll':
         if (input.source === 'disks' && input.fact !== undefined)
           this.#firstDisks = this.#firstDisks === undefined ? input : 'done'
-        exporter.take(withAskedAt(input))
+        // Older recordings do not say which polls may-stop has asked for. The store drops the repeats among the others.
+        exporter.take({ isRequested: this.#turnRequests.size > 0, ...withAskedAt(input) })
         if (this.#isNews(input)) exporter.read((routes) => this.#outputs.showVerdict(routes))
         return
       case 'add_source':
@@ -185,6 +186,7 @@ class Player {
     let goOn = (): void => undefined
     const answer = exporter.takeTurn(query, caller, new Promise((resolve) => (goOn = resolve)))
     this.#turnRequests.set(request, async () => {
+      this.#turnRequests.delete(request)
       goOn()
       this.#noteAnswer('POST', query, await answer)
     })
