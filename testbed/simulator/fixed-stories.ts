@@ -438,6 +438,26 @@ export const fixedStories: Readonly<Record<string, Story>> = {
       { after: 160, do: 'wait' },
     ],
   },
+  /** A broker that Kafka fenced 4 s after each pause began was said to have stopped three times. */
+  'pauses-with-an-unknown-session-timeout': {
+    setup: {
+      mode: 'kraft',
+      brokers: 3,
+      topics: orders('312 123', 1),
+      shortTimeouts: true,
+      timing: 387,
+      followsLogs: true,
+      jvm: { maxMb: 6_144, youngEverySeconds: 8, fillsInMinutes: 8, marksAt: 0.6, markingSeconds: 1 },
+    },
+    acts: [
+      { after: 1, do: 'load-heap', broker: 3, liveShare: 0.4, pausesCollect: false },
+      ...[10, 15, 15].flatMap((after) => [
+        { after, do: 'pause', broker: 3 } as const,
+        { after: 5, do: 'start', broker: 3 } as const,
+      ]),
+      { after: 5, do: 'wait' },
+    ],
+  },
   /** The alert began between two pauses, when no incident was open, and its message had no link. */
   'crash-loop-between-incidents': {
     setup: {

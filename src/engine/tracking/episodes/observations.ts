@@ -5,6 +5,7 @@ import { sources } from '../../../model/sources.ts'
 import { lifecycleOf, mayBeCleanStop, settlingMs } from '../../questions/servers/exits.ts'
 import { serverPresenceOf } from '../../questions/servers/reachability.ts'
 import type { Situation } from '../../situation.ts'
+import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import { stillWorks } from '../../subjects/brokers/degraded.ts'
 import type { EpisodeRecord, ServerEpisode } from '../../subjects/episodes/server-episodes.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
@@ -61,7 +62,10 @@ function whileUnresponsive(
   // Only the quorum's leader reports a controller that is not probed, and a new leader briefly misses every voter.
   if (presence === undefined && until - from < minDowntimeMs) return undefined
   const isConfirmed = presence !== 'unknown' && presence !== 'running'
-  if (outage.hasExited !== true && !mayBeCleanStop(outage))
+  // A broker whose port still accepts connections has not stopped, even if it has left the cluster as quickly as in a
+  // clean stop. A short session timeout has that effect, and KRaft does not report the timeout.
+  const hangs = lifecycle.kind === 'broker' && downReasonOf(situation.judgement, Number(lifecycle.id)) === 'hung'
+  if (outage.hasExited !== true && (hangs || !mayBeCleanStop(outage)))
     return {
       from,
       until,
