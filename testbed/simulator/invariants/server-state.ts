@@ -94,10 +94,12 @@ export function* killIsNoMaintenance({ truth: { cluster, chronicle }, outputs }:
 }
 
 /** After a failed start the steps stay the same through a supervisor's attempts, and warn against a second process. */
-export function* noSecondProcess({ truth: { cluster }, outputs }: Moment): Iterable<Objection> {
-  // With ZooKeeper the log line has no broker id, so a local file may belong to any unresponsive broker.
+export function* noSecondProcess({ truth: { cluster, neverListed }, outputs }: Moment): Iterable<Objection> {
+  // With ZooKeeper the log line has no broker id, so a local file may belong to any unresponsive broker, and to one
+  // that the exporter has never seen.
   const isAmbiguous =
-    cluster.setup.mode === 'zookeeper' && outputs.brokers.filter(({ state }) => state === 'down').length > 1
+    cluster.setup.mode === 'zookeeper' &&
+    (neverListed.size > 0 || outputs.brokers.filter(({ state }) => state === 'down').length > 1)
   if (cluster.setup.followsLogs !== true || isAmbiguous) return
   for (const { id, process, since } of cluster.brokers) {
     const line = cluster.lifeEvents.findLast(({ broker }) => broker === id)
