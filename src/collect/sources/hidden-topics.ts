@@ -63,7 +63,7 @@ export class HiddenTopics {
 
   take(requested: readonly string[], refused: readonly string[], now: number): void {
     const names = new Set(requested)
-    this.#unanswered = []
+    this.#unanswered = this.#unanswered.filter((name) => !names.has(name))
     for (const name of requested) this.#requested.add(name)
     const kept = [...this.#hidden].filter(([name]) => !names.has(name))
     const found = refused.filter((name) => names.has(name))

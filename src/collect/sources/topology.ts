@@ -299,8 +299,13 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     const remainingMs = pollMs - requestMarginMs - (now - startedAt)
     const deadlineMs = Math.min(this.setup.pace.deadlineMs * hiddenTopicsShare, remainingMs)
     if (deadlineMs <= 0) return
-    const answer = await this.#request(from, names, deadlineMs)
-    if (answer.ok) this.#hiddenTopics.take(names, answer.value.deniedTopics, now)
+    const checked = this.#request(from, names, deadlineMs).then((answer) => {
+      if (answer.ok) this.#hiddenTopics.take(names, answer.value.deniedTopics, now)
+    })
+    // A slow broker's response would hold back new leaders and ISRs for several round trips. So while the topics are
+    // unchanged, that response goes into a later poll.
+    const isRoutine = before !== undefined && sameLayout(before, topology.partitions.layout)
+    if (!isRoutine || !hasSlowProbes(from, view.liveness?.value)) await checked
   }
 
   async #request(

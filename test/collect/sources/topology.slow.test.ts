@@ -94,6 +94,21 @@ describe('beside a slow broker', () => {
   })
 
   it.each([
+    ['does not hold back the topology if the topics are unchanged', ['t'], []],
+    ['is awaited if a topic has vanished', [], ['denied', 't']],
+  ])('the request for hidden topics %s', async (_, listed, denied) => {
+    const [broker] = await cluster()
+    const setup = new Setup([broker])
+    const first = await setup.poll(allUp([broker]))
+    broker.hidden = ['denied', ...(listed.length === 0 ? ['t'] : [])]
+    if (listed.length === 0) broker.metadata = { ...broker.metadata, topics: [] }
+    const view = { topology: first && seen(first), znodes: seen(znodesOf({ topics: new Set(['denied']) })) }
+    const poll = async () => (await setup.poll(slowAt(allUp([broker]), broker), view))?.deniedTopics.toSorted()
+    expect(await poll()).toEqual(denied)
+    expect(await poll()).toContain('denied')
+  })
+
+  it.each([
     ['is not awaited', false],
     ['is read if the prompt ones fail', true],
   ])('while the probes differ, it %s', async (_, doOthersFail) => {
