@@ -38,7 +38,7 @@
  * | 10 | back with current metadata                                     | `refuted`; `confirmed` if it had exited    |
  * |    |                                                                | and has not kept its leaderships           |
  * | 11 | it has exited                                                  | `probable`                                 |
- * | 12 | back, without current metadata                                 | unchanged                                  |
+ * | 12 | back, without current metadata                                 | unchanged; `improbable` after row 9's hang |
  * | 13 | the other servers have contradicted the failure                | `improbable`                               |
  * | 14 | no broker responds                                             | `unwitnessed`                              |
  * | 15 | otherwise                                                      | `probable`; `improbable` once overdue      |
@@ -70,7 +70,7 @@ import type { AllUnresponsivePeriod, Confirmation, FailedServer, Failover } from
 import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { isQuorumLost } from './departure.ts'
-import { isJustBackFromHang, verdictOnEndedHang } from './ended-hang.ts'
+import { isJustBackFromHang, isUndecidedHang, verdictOnEndedHang } from './ended-hang.ts'
 import {
   epochOutcomeOf,
   hasKeptHanging,
@@ -188,7 +188,7 @@ function ofBroker(member: FailedServer, { members }: Failover, situation: Situat
   if (ofEndedHang !== undefined) return ofEndedHang // 9
   if (isBackInMetadata) return hasExited(member) && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted' // 10
   if (hasExited(member)) return 'probable' // 11
-  if (isBack) return last // 12
+  if (isBack) return isUndecidedHang(member) ? 'improbable' : last // 12
   if (wasAlive) return 'improbable' // 13
   if (situation.judgement.reachable !== true) return 'unwitnessed' // 14
   return isConfirmationOverdue(member, situation) ? 'improbable' : 'probable' // 15

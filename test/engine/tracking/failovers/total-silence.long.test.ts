@@ -5,7 +5,7 @@ import { IncidentRecorder } from '../../../../src/answers/incidents/recorder.ts'
 import { failoversOf } from '../../../../src/answers/status/failovers.ts'
 import type { FailureReason } from '../../../../src/model/helpers/result.ts'
 import * as voters from '../../../../testbed/scenes/coordinators.ts'
-import { down, liveness } from '../../../../testbed/scenes/facts.ts'
+import { down, liveness, textOf, up } from '../../../../testbed/scenes/facts.ts'
 import { running, type Restarts } from '../../../support/restarts.ts'
 
 const all = [1, 2, 3]
@@ -56,6 +56,14 @@ class Scene {
       if (isQuorumUnread) continue
       this.#pollQuorum(this.#setup === 'KRaft through a broker' && brokers.length === 0 ? undefined : epoch, reason)
     }
+    return this
+  }
+
+  /** All brokers answer their probes slowly, and no metadata arrives. */
+  probeSlowly(seconds: number): this {
+    const slow = new Map(all.map((id) => [textOf(id), { probeMs: 3_500 }]))
+    const probes = { ...liveness({ 1: up(), 2: up(), 3: up() }), slow }
+    for (let second = 0; second < seconds; second++) this.#cluster.pass(1_000).receives('liveness', probes)
     return this
   }
 
@@ -226,6 +234,11 @@ describe("the wait for the verdict on a broker's hang", () => {
     [{ ...hangs, reason: 'refused', unlisted: [2] }, 'Broker 2 hung; then broker 2 stopped cleanly'],
   ])('keeps the hang as the first cause if the broker fails again meanwhile: %j', (look, title) => {
     expect(afterHang(12).run(2, slow).run(12, look).run(10, calm).incident?.title).toBe(title)
+  })
+
+  it('ends after 10 s if the broker stays slow, also without current metadata', () => {
+    const failedAfter = (seconds: number) => afterHang(6).probeSlowly(seconds).verdicts.failedBrokers
+    expect([failedAfter(8), failedAfter(12)]).toEqual([1, 0])
   })
 
   it('refutes both hangs of a growing overload', () => {
