@@ -11,6 +11,11 @@ const windowSize = 60
 /** Linux waits at least this long before it retransmits a packet. Delays count from the fastest response. */
 const longDelayMs = 200
 const shortDelayMs = 50
+/**
+ * So many long delays in a row are a change of the server's usual response time, and do not count. Packets are lost at
+ * random, so prompt responses come between their delays.
+ */
+const steadyRun = 12
 
 export class DelayedResponses {
   #times: readonly number[] = []
@@ -18,9 +23,9 @@ export class DelayedResponses {
   /** The share of the last 60 responses that waited for a lost packet. It is rounded down to 5 %, so that it seldom changes. */
   get percent(): number {
     const fastestMs = Math.min(...this.#times)
-    const countFrom = (delayMs: number): number => this.#times.filter((ms) => ms >= fastestMs + delayMs).length
-    const long = countFrom(longDelayMs)
-    const short = countFrom(shortDelayMs) - long
+    const delays = this.#times.map((ms) => ms - fastestMs)
+    const long = runsOfLong(delays).reduce((sum, run) => (run < steadyRun ? sum + run : sum), 0)
+    const short = delays.filter((ms) => ms >= shortDelayMs && ms < longDelayMs).length
     return 5 * Math.floor((20 * Math.max(0, long - short)) / windowSize)
   }
 
@@ -31,4 +36,11 @@ export class DelayedResponses {
   forget(): void {
     this.#times = []
   }
+}
+
+/** The length of each run of consecutive long delays. */
+function runsOfLong(delays: readonly number[]): readonly number[] {
+  const runs = [0]
+  for (const ms of delays) runs.push(ms >= longDelayMs ? (runs.pop() ?? 0) + 1 : 0)
+  return runs
 }

@@ -13,7 +13,15 @@ it.each<readonly [string, number, (i: number) => number, number]>([
   ['a distant server', 60, (i) => 300 + (i % 7) * 20, 0],
   ['a retransmission in every third response', 60, lossy, 30],
   ['the same on the way to a distant server', 60, (i) => 300 + lossy(i), 30],
-  ['a busy server, with a quarter of its responses over 200 ms', 60, (i) => -144 * Math.log((i + 1) / 60), 0],
+  [
+    'a busy server, with a quarter of its responses over 200 ms',
+    60,
+    (i) => -144 * Math.log((((i * 7) % 60) + 1) / 60),
+    0,
+  ],
+  ['a heavy loss, which delays three responses in four', 60, (i) => (i % 4 === 0 ? 3 : 210), 75],
+  ['a server that has become steadily slower', 60, (i) => (i < 30 ? 3 : 500), 0],
+  ['a server that is prompt again', 60, (i) => (i < 30 ? 500 : 3), 0],
   ['a few responses, half of them delayed', 6, (i) => (i % 2) * 500, 5],
 ])('%s', (_, count, msOf, percent) => {
   expect(after(count, msOf).percent).toBe(percent)
