@@ -105,7 +105,7 @@ const maxUnlistedMs = 5_000
  * At every moment, also during an outage and after a restart or a refuted failure: each topic's availability has the time
  * of its incidents, and the failovers together cost no more than the cluster's time without writes.
  */
-export function* allFiguresAgree({ truth, outputs: { exporter } }: Moment): Iterable<Objection> {
+export function* allFiguresAgree({ truth, outputs: { exporter, status } }: Moment): Iterable<Objection> {
   // After the clock has stepped back over midnight, the story's first day is tomorrow, which the default period lacks.
   const firstDay = dayOf(instantAt(0).wall)
   const availability = exporter.availability(undefined, { days: { firstDay: firstDay - 1, lastDay: firstDay + 1 } })
@@ -115,11 +115,13 @@ export function* allFiguresAgree({ truth, outputs: { exporter } }: Moment): Iter
   const { unwritableMs: clusterMs } = availability.cluster
   if (failoversMs > clusterMs + sameMs)
     yield ['the failovers cost more than the cluster lost', `${seconds(failoversMs)} and ${seconds(clusterMs)}`]
+  // An outage gets its incident some seconds after it began. So does one that only the exporter sees.
+  const mayBeOpening = !isOutageOver(truth) || status.level === 'critical'
   for (const { topic, unwritableMs } of availability.topics) {
     const reported = sum(
       incidents.flatMap(({ topics }) => topics.flatMap((t) => (t.topic === topic ? t.unwritableMs : []))),
     )
-    const unlistedMs = isOutageOver(truth) ? briefOutagesMs(truth, topic) : maxUnlistedMs + briefOutagesMs(truth, topic)
+    const unlistedMs = briefOutagesMs(truth, topic) + (mayBeOpening ? maxUnlistedMs : 0)
     if (reported > unwritableMs + sameMs || reported < unwritableMs - unlistedMs - sameMs)
       yield ['availability and the incidents differ', `${topic}: ${seconds(unwritableMs)} and ${seconds(reported)}`]
   }

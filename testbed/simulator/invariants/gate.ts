@@ -40,11 +40,19 @@ export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Object
   }
 }
 
+function rowOfOffsets({ state }: Exporter, { topic, index }: Partition): number {
+  return (state.view.offsets?.value.layout.topics.find(({ name }) => name === topic)?.first ?? Number.NaN) + index
+}
+
 /** The age of the reading of a partition's offsets. */
-function ageOfOffsets({ state }: Exporter, { topic, index }: Partition): number {
-  const offsets = state.view.offsets?.value
-  const row = (offsets?.layout.topics.find(({ name }) => name === topic)?.first ?? Number.NaN) + index
+function ageOfOffsets(exporter: Exporter, partition: Partition): number {
+  const [offsets, row] = [exporter.state.view.offsets?.value, rowOfOffsets(exporter, partition)]
   return (offsets?.latest[row] ?? -1) >= 0 ? monoNow() - (offsets?.observedAt[row] ?? 0) : Infinity
+}
+
+/** Whether the partition's leader is not the broker that last reported its offsets. */
+function hasNewLeader(exporter: Exporter, partition: Partition): boolean {
+  return exporter.state.view.offsets?.value.answeredBy[rowOfOffsets(exporter, partition)] !== partition.leader
 }
 
 /** The values that are missing, or were last read before the repair. Disks and configs are read too rarely to ask that. */
@@ -112,7 +120,9 @@ export function* slowBrokerIsRead({ truth: { cluster, sight }, outputs }: Moment
   if (steadyMs < sight.maxAgeMs() || cluster.brokers.some(({ hiddenSince }) => hiddenSince !== undefined)) return
   for (const partition of cluster.partitions.filter(({ write }) => write === 'ok')) {
     const ageMs = ageOfOffsets(outputs.exporter, partition)
-    if (ageMs > sight.maxAgeMs(partition.leader))
+    // A new leader is asked only after the metadata has named it, and the metadata may be as old as any reading.
+    const mayBeUnasked = steadyMs < 2 * sight.maxAgeMs() && hasNewLeader(outputs.exporter, partition)
+    if (ageMs > sight.maxAgeMs(partition.leader) && !mayBeUnasked)
       yield ['stale offsets beside a slow broker', `${nameOf(partition)} is ${ageMs} ms old. ${outputs.status.summary}`]
   }
 }
