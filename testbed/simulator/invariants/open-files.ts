@@ -22,14 +22,17 @@ function isOverdue({ setup: { files }, leak, now }: Cluster, { process, since }:
   })
 }
 
-export function* leakPagesInTime({ truth: { cluster }, outputs }: Moment): Iterable<Objection> {
+export function* leakPagesInTime({ truth: { cluster, exitedAt }, outputs }: Moment): Iterable<Objection> {
   const doomed = cluster.brokers.filter((broker) => isOverdue(cluster, broker))
   if (doomed.length === 0) return
   const { summary, nextSteps } = outputs.status
   const paged = outputs.exporter.firingAlerts().filter(({ name }) => name === 'KafkaResourceAlmostExhausted')
   if (!doomed.every(({ id }) => paged.some(({ labels }) => labels['broker'] === String(id))))
     yield ['a leak of connections does not page in time', summary]
-  if (nextSteps[0]?.text.includes(leakingAddress) !== true) yield ['the first step does not name the leak', summary]
+  // The probes show an exit at once. Its cause follows with the next reading from the broker's host.
+  const awaitsCause = cluster.now - exitedAt < bounds.logLineMs
+  if (!awaitsCause && nextSteps[0]?.text.includes(leakingAddress) !== true)
+    yield ['the first step does not name the leak', summary]
   for (const { id } of doomed.length === cluster.brokers.length ? doomed : []) {
     const isShared = cluster.partitions.some(({ topic, replicas }) => topic === 'orders' && replicas.includes(id))
     if (isShared && outputs.mayStop(`broker=${id}`).answer === 'yes')
