@@ -16,6 +16,7 @@ import {
 } from '../../kafka/fetch-batch-header.ts'
 import { Pool } from '../../kafka/pool.ts'
 import type { Commits } from '../../../model/facts/groups.ts'
+import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import { defaultGroupLimits } from '../../../model/settings/group-limits.ts'
 import { limitsOfAll } from '../../../model/settings/limit-matching.ts'
 import type { Instant } from '../../../model/time/instant.ts'
@@ -24,6 +25,7 @@ import type { Observed, View } from '../../../model/view.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { mayBeTiered } from '../search-budgets.ts'
+import { maxAwaitedMs } from './coordinator.ts'
 import { earlierCommits, type PolledCommits } from './earlier-commits.ts'
 import { RecordTimes, type Span } from './record-times.ts'
 import { TimeBudget } from '../time-budget.ts'
@@ -97,6 +99,9 @@ interface HeaderQuery {
   /** The record is in an open transaction, so it must be fetched with read_uncommitted. */
   readonly isOpen?: boolean
 }
+
+/** How a committed offset compares with that of the previous poll. `new`: that poll did not have it. */
+type CommitMove = 'new' | 'stalled' | 'moved'
 
 interface PartitionInfo {
   readonly times: RecordTimes
@@ -188,13 +193,15 @@ export class OldestRecords {
     // The committed offsets that need a header. Only their rows are listed, because after the exporter's start this may
     // be all of them.
     const wanted: number[] = []
+    const probeMs = new Map(brokers.map(({ id, address }) => [id, this.#pool.gates.of(address).probeMs]))
     await forEachRowInSlices(counters, rows, (n) => {
       const i = (first + n) % rows
       const query = this.#fillRow(columns, commits, i, mono)
       if (query === undefined) return
-      if (this.#isWorthFetching(query, earlier[i] === commits.committed[i], mono)) wanted.push(i)
+      const move = Number.isNaN(earlier[i]) ? 'new' : earlier[i] === commits.committed[i] ? 'stalled' : 'moved'
+      if (this.#isWorthFetching(query, move, probeMs.get(partitions.leader[query.row] ?? -1) ?? 0, mono)) wanted.push(i)
       // The offset is seen for the first time, so only the next poll shows whether it is stalled.
-      else if (Number.isNaN(earlier[i]) && this.#awaitsFetch(query)) columns.awaitsFetch.add(i)
+      else if (move === 'new' && this.#awaitsFetch(query)) columns.awaitsFetch.add(i)
     })
     const budget = new TimeBudget(this.#setup, 1 / 4)
     for (const [id, end] of this.#throttled) if (end <= mono) this.#throttled.delete(id)
@@ -365,13 +372,20 @@ export class OldestRecords {
     return isFinal(oldest) ? undefined : { row, from, offset }
   }
 
-  #isWorthFetching({ row, offset }: HeaderQuery, isStalled: boolean, now: number): boolean {
+  /**
+   * Whether a header is worth its round trips, for which all commits of the poll have to wait. At a slow leader they
+   * double the poll's time. `responseMs` is the leader's response time.
+   */
+  #isWorthFetching({ row, offset }: HeaderQuery, move: CommitMove, responseMs: number, now: number): boolean {
     if (this.#unreadable.size > 0 && this.#unreadable.has(this.#topicOf(row))) return false
-    if (isStalled) return true
+    if (move === 'stalled') return true
+    // Report a new commit first. Its age can follow in the next poll.
+    if (move === 'new' && responseMs > maxAwaitedMs) return false
     const span = this.#partitionAt(row).times.spanOf(offset)
     // The group is advancing, so fetch only if the estimated write time is too imprecise. The estimate is good enough
-    // if its possible error is within two poll intervals, or within a tenth of the record's age.
-    return span?.after === undefined || span.before - span.after > Math.max(2 * 15_000, (now - span.before) / 10)
+    // if its possible error is within two poll intervals, which a slow leader stretches, or a tenth of the record's age.
+    const allowedErrorMs = stretchedDeadlineMs(2 * 15_000, responseMs)
+    return span?.after === undefined || span.before - span.after > Math.max(allowedErrorMs, (now - span.before) / 10)
   }
 
   #topicOf(row: number): string {
