@@ -2,10 +2,12 @@
  * Decides which coordinators a poll waits for. While another coordinator is prompt, a slow one is read in the
  * background. The end of that read triggers a poll, so that the high watermarks follow its commits without a delay. The
  * polls in between repeat the slow coordinator's last report (repeated-groups.ts). If the new report is already outdated
- * when the triggered poll starts, that poll reads the slow coordinator again and waits for the response.
+ * when the triggered poll starts, that poll reads the slow coordinator again and waits for the response. A read
+ * also moves to the background if its coordinator becomes slow during the poll.
  */
 import { slowResponseMs } from '../../../model/facts/response-times.ts'
-import type { Coordinator, CoordinatorReport, GroupsSetup } from './coordinator.ts'
+import { deadline } from '../../net/deadline.ts'
+import { maxAwaitedMs, type Coordinator, type CoordinatorReport, type GroupsSetup } from './coordinator.ts'
 
 export interface Reports {
   /** The reports that no earlier poll has had. */
@@ -15,6 +17,8 @@ export interface Reports {
 }
 
 type Read = (coordinator: Coordinator) => Promise<CoordinatorReport>
+
+type PendingReports = ReadonlyMap<Coordinator, Promise<CoordinatorReport | undefined>>
 
 /** Times are in `mono` ms. */
 interface BackgroundRead {
@@ -49,10 +53,8 @@ export class CoordinatorPolls {
     )
     const awaited = coordinators.filter((each) => !slow.includes(each))
     for (const coordinator of awaited) this.#reads.delete(coordinator)
-    const pending = new Map([
-      ...slow.map((each) => [each, this.#readInBackground(each, read)] as const),
-      ...pollSlowFirst(awaited, read),
-    ])
+    const background = slow.map((each) => [each, this.#readInBackground(each, read)] as const)
+    const pending = new Map([...background, ...(await this.#readAwaited(awaited, read))])
     const isLate = ({ fetchedAt }: CoordinatorReport): boolean => fetchedAt - startedAt > slowResponseMs
     const arrived = (await Promise.all(coordinators.map(async (each) => pending.get(each)))).map((report) =>
       report !== undefined && isLate(report) ? withReadingTime(report) : report,
@@ -65,6 +67,31 @@ export class CoordinatorPolls {
     this.#last = reports
     const fresh = arrived.filter((report) => report !== undefined)
     return { fresh, repeated: [...reports.values()].filter((report) => !fresh.includes(report)) }
+  }
+
+  /**
+   * Reads these coordinators. One that becomes too slow meanwhile moves to the background, once a prompt one has
+   * responded. The others are then read again, because the records of the wait would count as their lag.
+   */
+  async #readAwaited(coordinators: readonly Coordinator[], read: Read): Promise<PendingReports> {
+    let hasPromptReport = false
+    const left = new Set<Coordinator>()
+    const pending = pollSlowFirst(coordinators, async (coordinator) => {
+      const [startedAt, wasTooSlow] = [this.#setup.clock().mono, coordinator.isTooSlowToAwait]
+      const reading = read(coordinator)
+      for (;;) {
+        const report = await deadline(reading, maxAwaitedMs)
+        hasPromptReport ||= report?.hasResponded === true && !coordinator.isTooSlowToAwait
+        if (report !== undefined) return report
+        if (hasPromptReport && !wasTooSlow && coordinator.isTooSlowToAwait) break
+      }
+      left.add(coordinator)
+      this.#continueInBackground(coordinator, reading, startedAt)
+      return undefined
+    })
+    await Promise.all(pending.values())
+    const others = coordinators.filter((each) => !left.has(each))
+    return left.size === 0 ? pending : this.#readAwaited(others, read)
   }
 
   #isBeingRead(coordinator: Coordinator): boolean {
@@ -87,7 +114,7 @@ export class CoordinatorPolls {
   /** Returns the report that has just arrived, if any, and starts the next read if it is due. */
   #readInBackground(coordinator: Coordinator, read: Read): Promise<CoordinatorReport> | undefined {
     if (this.#isBeingRead(coordinator)) return undefined
-    const { clock, pace, pollAgain } = this.#setup
+    const { clock, pace } = this.#setup
     const now = clock().mono
     const last = this.#reads.get(coordinator)
     const arrived = last?.report
@@ -95,14 +122,19 @@ export class CoordinatorPolls {
       last.report = undefined
       return arrived
     }
-    const report = read(coordinator).then(withReadingTime)
-    const next: BackgroundRead = { startedAt: now, report }
+    this.#continueInBackground(coordinator, read(coordinator), now)
+    return arrived
+  }
+
+  #continueInBackground(coordinator: Coordinator, reading: Promise<CoordinatorReport>, startedAt: number): void {
+    const { clock, pollAgain } = this.#setup
+    const report = reading.then(withReadingTime)
+    const next: BackgroundRead = { startedAt, report }
     this.#reads.set(coordinator, next)
     void Promise.allSettled([report]).then(() => {
       next.finishedAt = clock().mono
       return pollAgain?.()
     })
-    return arrived
   }
 }
 
@@ -121,8 +153,8 @@ function withReadingTime(report: CoordinatorReport): CoordinatorReport {
  */
 function pollSlowFirst(
   coordinators: readonly Coordinator[],
-  read: Read,
-): ReadonlyMap<Coordinator, Promise<CoordinatorReport>> {
+  read: (coordinator: Coordinator) => Promise<CoordinatorReport | undefined>,
+): PendingReports {
   const slow = new Map(coordinators.filter(({ isSlow }) => isSlow).map((each) => [each, read(each)]))
   const slowFinished = Promise.allSettled(slow.values())
   return new Map(coordinators.map((each) => [each, slow.get(each) ?? slowFinished.then(() => read(each))]))

@@ -108,8 +108,9 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
       if (response !== undefined) await runInSlice(() => timed(counters, () => mapResponse(response, topics)), counters)
     }
     const columns = await inSlices(counters, committedColumns(this.#layout, groups, topics))
-    const { commits, ends } = await this.#lags.finish(start, columns, groups, reports)
-    const { prompt } = start
+    const leaders = this.#lags.withoutNewlySlow(start)
+    const { commits, ends } = await this.#lags.finish(leaders, columns, groups, reports)
+    const { prompt } = leaders
     const offsets = view.offsets && { value: known, at: view.offsets.at }
     const withWriteTimes = { ...commits, ...(await this.#oldest.find(commits, ends, partitions, offsets, prompt)) }
     await this.#oldest.dateByTime(withWriteTimes, partitions, prompt, view)

@@ -12,7 +12,7 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { forEachRowInSlices, inSlices, timed, type Counters } from '../source.ts'
 import type { CommittedColumns, GroupCommits } from './commits.ts'
-import type { CoordinatorReport, KnownEnds } from './coordinator.ts'
+import { maxAwaitedMs, type CoordinatorReport, type KnownEnds } from './coordinator.ts'
 import { HighWatermarkReader, newestOf, type HighWatermarks } from './high-watermarks.ts'
 import { lagRanges, type LeaderRead } from './lag-ranges.ts'
 import { SlowLeaders } from './slow-leaders.ts'
@@ -56,6 +56,15 @@ export class LagReadings {
     const prompt = brokers.filter(({ id }) => !slow.has(id))
     const startedAt = this.#setup.clock().mono
     return { startedAt, partitions, brokers, known, previous: view.groups, slow, prompt, arrived, knownEnds }
+  }
+
+  /** Also leaves out the leaders whose probes have become too slow since the poll began, if another is prompt. */
+  withoutNewlySlow(start: PollStart): PollStart {
+    const probeMs = ({ address }: AnsweringBroker): number => this.#pool.gates.of(address).probeMs
+    const newlySlow = start.prompt.filter((broker) => probeMs(broker) > maxAwaitedMs)
+    if (newlySlow.length === 0 || start.prompt.every((broker) => this.#respondsSlowly(broker))) return start
+    const slow = new Map([...start.slow, ...newlySlow.map((broker) => [broker.id, probeMs(broker)] as const)])
+    return { ...start, slow, prompt: start.prompt.filter(({ id }) => !slow.has(id)) }
   }
 
   /**

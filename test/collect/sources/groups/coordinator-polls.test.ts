@@ -1,5 +1,5 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { CoordinatorPolls } from '../../../../src/collect/sources/groups/coordinator-polls.ts'
 import {
   Coordinator,
@@ -42,4 +42,32 @@ it.each([
   ['reads again if polls are too rare for a background read, as on a very large cluster', 25_000, 20_000, 45_000],
 ])('a poll %s', async (_, readMs, waitMs, fetchedAt) => {
   expect(await slowReportsInSecondPoll(readMs, waitMs)).toEqual([fetchedAt])
+})
+
+it.each([
+  ['goes on without a coordinator that becomes slow', [false, true], [0]],
+  ['waits for a coordinator with many groups, whose probes stay prompt', [false, false], [0, 1]],
+  ['waits if all coordinators become slow', [true, true], [0, 1]],
+])('a poll %s', async (_, becomesSlow, awaited) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const clock = () => ({ mono: performance.now(), wall: Date.now() })
+  const pollAgain = vi.fn<() => void>()
+  const setup = { clock, counters: {}, pace: { calmMs: 15_000 }, pollAgain } as unknown as GroupsSetup
+  const polls = new CoordinatorPolls(setup)
+  const slowFrom = performance.now() + 3_500
+  const coordinators = becomesSlow.map((isSlow, id) =>
+    Object.defineProperties(new Coordinator({ id } as never, {} as never, setup), {
+      isSlow: { value: false },
+      isTooSlowToAwait: { get: () => isSlow && performance.now() >= slowFrom },
+    }),
+  )
+  const read = async ({ broker }: Coordinator): Promise<CoordinatorReport> => {
+    await new Promise((resolve) => setTimeout(resolve, broker.id === 0 ? 5_000 : 30_000))
+    return { broker, groups: [], hasResponded: true } as unknown as CoordinatorReport
+  }
+  const first = polls.poll(coordinators, read)
+  await vi.advanceTimersByTimeAsync(30_000)
+  expect((await first).fresh.map(({ broker }) => broker.id)).toEqual(awaited)
+  expect(pollAgain).toHaveBeenCalledTimes(2 - awaited.length)
 })
