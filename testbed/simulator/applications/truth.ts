@@ -123,6 +123,8 @@ function progressOf(application: Application, now: number, releases: ReadonlyMap
     /** Kafka has removed the group, although no operator has deleted it. */
     isExpired: condition === 'crashed' && !exists(group),
     hasDroppedTopic: partitions.some(isDropped),
+    /** No member reads the first topic any more, although the application needs it. */
+    hasLostTopic: unassignedTopic === setup.topics[0],
     unreadAge: oldest(owed, read, readableFor),
     blockedAge: oldest(
       owed.filter((p) => p === application.blocked),

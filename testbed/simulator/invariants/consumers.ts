@@ -103,14 +103,18 @@ function* seesRhythm({ application, second, condition, answer, troubledAt, recor
 }
 
 /** Since when the application has been over its limit for long enough that the exporter must know. */
-function overLimitSince({ past, limit, recordEvery, troubledSeconds }: Look): number {
+function overLimitSince({ past, limit, recordEvery, troubledSeconds, hasLostTopic }: Look): number {
   // From outside, a partition without a committed offset may hold records that predate the group. So its lag counts
   // only from its next records.
   const hasGrown = past.some(({ condition }) => condition === 'add-partition')
   const unseen = hasGrown ? recordEvery + 2 * poll + troubledSeconds : 0
   const { maxLag, maxRecords = Infinity } = limit
   // A record's age is known to within a poll.
-  return heldSince(past, (each) => each.unreadAge > maxLag + poll + unseen || each.unreadRecords > maxRecords)
+  const since = heldSince(past, (each) => each.unreadAge > maxLag + poll + unseen || each.unreadRecords > maxRecords)
+  // From outside, a topic that loses its consumers before it was seen over the limit looks dropped on purpose.
+  const wasSeen = (each: Sample): boolean =>
+    !each.hasLostTopic && (fires(lagAlert, each) || each.second >= Math.max(since, each.troubledAt + notice) + notice)
+  return hasLostTopic && !past.some(wasSeen) ? Infinity : since
 }
 
 function* alertsOnLag(look: Look): Iterable<string> {
