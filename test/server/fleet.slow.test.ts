@@ -98,7 +98,12 @@ describe('a reload', () => {
     const [one, two, three] = [await fakeKafka(1), await fakeKafka(2), await fakeKafka(3)]
     const exporter = await runningApp({ clusters: { a: entry(one), b: entry(two) } })
     await exporter.untilYes(a)
-    one.cluster.takeCounts()
+    // Each connection of the probes begins with ApiVersions. The other sources also send it as a ping, at any time.
+    const connects = async () =>
+      Object.entries(series(await exporter.metrics(a), 'kafka_ha_requests_total')).filter(([labels]) =>
+        labels.includes('source=liveness,api=ApiVersions'),
+      )
+    const before = await connects()
     const logLines = exporter.lines.length
     expect(await exporter.reload({ clusters: { c: entry(three), a: entry(one) } })).toEqual({
       status: 200,
@@ -110,8 +115,7 @@ describe('a reload', () => {
       'kafka_cluster=a',
       'kafka_cluster=c',
     ])
-    // Each new connection begins with ApiVersions.
-    expect(one.cluster.takeCounts()['ApiVersions']).toBe(0)
+    expect([before.length, await connects()]).toEqual([1, before])
     expect(exporter.lines.slice(logLines).filter((line) => line['kafka_cluster'] === 'a')).toEqual([])
   })
 
@@ -142,8 +146,7 @@ describe('a reload', () => {
       alert: { webhook: [hook.url], severity: 'critical', wait: 'KafkaPartitionLeadersUnreachable=3s' },
     })
     const exporter = await runningApp(settings('old', { cluster: 'fra' }))
-    await exporter.untilYes()
-    expect(await exporter.mayStop('', 1, 'POST')).toMatchObject({ answer: 'yes' })
+    await expect.poll(() => exporter.mayStop('', 1, 'POST')).toMatchObject({ answer: 'yes' })
     await kafka.send({ do: 'kill', broker: 2 })
     await kafka.send({ do: 'hang', broker: 3 })
     await expect.poll(() => hook.received).toHaveLength(1)
@@ -158,12 +161,14 @@ describe('a reload', () => {
       Object.entries(series(await exporter.metrics(), 'kafka_ha_requests_total')).find(([labels]) =>
         labels.includes('source=liveness,api=Metadata'),
       )?.[1] ?? NaN
+    // The alert can fire for the killed broker alone, before the probes of the hung one have timed out.
+    await expect.poll(known).toMatchObject({ incidents: [expect.any(String)], turns: 1, brokers: [1, 0, 0] })
     const [before, probesBefore, logLines] = [await known(), await probes(), exporter.lines.length]
-    expect(before).toMatchObject({ incidents: [expect.any(String)], turns: 1, brokers: [1, 0, 0] })
 
     expect((await exporter.reload(settings('new', { cluster: 'ams' }))).text).toContain('changed: the cluster')
     expect(await probes()).toBeGreaterThanOrEqual(probesBefore)
-    for (let waitedMs = 0; waitedMs < 6_000; waitedMs += 250) {
+    // The clock also runs during the requests. After half a minute, a new step would rightly cause another message.
+    for (const until = performance.now() + 6_000; performance.now() < until;) {
       expect([await known(), (await exporter.status()).level]).toEqual([before, 'critical'])
       expect((await exporter.mayStop()).answer).not.toBe('yes')
       await pass(250)
