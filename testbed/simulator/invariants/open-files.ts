@@ -30,7 +30,7 @@ export function* leakPagesInTime({ truth: { cluster, exitedAt }, outputs }: Mome
   if (!doomed.every(({ id }) => paged.some(({ labels }) => labels['broker'] === String(id))))
     yield ['a leak of connections does not page in time', summary]
   // The probes show an exit at once. Its cause follows with the next reading from the broker's host.
-  const awaitsCause = cluster.now - exitedAt < bounds.logLineMs
+  const awaitsCause = cluster.now - exitedAt <= bounds.logLineMs
   if (!awaitsCause && nextSteps[0]?.text.includes(leakingAddress) !== true)
     yield ['the first step does not name the leak', summary]
   for (const { id } of doomed.length === cluster.brokers.length ? doomed : []) {
