@@ -38,7 +38,10 @@ export interface PartitionHealth {
   readonly state: Uint8Array
   /** The last state that was not `unjudged`, as long as it may still hold. */
   readonly known: Uint8Array
-  /** Unix ms at which the exporter first saw the partition in its last known state. */
+  /**
+   * Unix ms at which the exporter first saw the partition in its last known state. A partition that took no writes
+   * before a pause of its leader, and is under min ISR afterwards, counts from its first failed write.
+   */
   readonly since: Float64Array
   /** Like `since`, but not reset when a partition goes from an unreachable leader to no leader. */
   readonly unusableSince: Float64Array
@@ -216,6 +219,8 @@ function trackStates(
       known[row] = previous
     }
     if (known[row] === previous) since[row] = before.since[rowBefore] ?? wallMs
+    else if (known[row] === health.underMinIsr && previous === health.unreachableLeader)
+      since[row] = unwritableBeforeUnusable(before, rowBefore) ?? wallMs
     const staysUnusable = isUnusable(known[row]) && isUnusable(previous)
     unusableSince[row] = (staysUnusable ? before.unusableSince[rowBefore] : since[row]) ?? wallMs
   }
@@ -351,6 +356,15 @@ function earlierUnwritableSince(
   row: number,
 ): number {
   return before?.unwritableSince[previousRow(rowsBefore, row)] ?? Number.NaN
+}
+
+/** When the partition stopped taking writes, if that was before it lost its leader. */
+export function unwritableBeforeUnusable(
+  { unwritableSince, unusableSince }: PartitionHealth,
+  row: number,
+): number | undefined {
+  const since = unwritableSince[row] ?? Number.NaN
+  return since < (unusableSince[row] ?? Number.NaN) ? since : undefined
 }
 
 /**

@@ -8,7 +8,7 @@ import type { View } from '../../../model/view.ts'
 import type { FaultReading, TimedRow } from './fault.ts'
 import { conditionNames, faultKinds } from './kinds.ts'
 import type { Judgement } from '../../judgement.ts'
-import { isUnusable } from '../../subjects/partitions/health.ts'
+import { isUnusable, unwritableBeforeUnusable } from '../../subjects/partitions/health.ts'
 import { nothingAdded, type Adding } from '../../subjects/partitions/reassignments.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { ConditionName, ConditionState } from '../../records/faults.ts'
@@ -138,15 +138,14 @@ function hasBrokerFailedSince(conditions: readonly ConditionState[], stallBegan:
 
 /**
  * Whether a condition cleared only because its partitions got worse. A partition that rejected or stalled writes and
- * then lost its leader is no longer counted by the condition, although it has not recovered.
+ * then lost its leader is no longer counted by the condition, although it has not recovered. The wait of
+ * `under_min_isr` goes on too, or a leader that keeps pausing would prevent the page. Stalls are added up instead.
  */
 function isMaskedByLeaderLoss(previous: ConditionState | undefined, { health }: Judgement): boolean {
   if (previous === undefined || health === undefined || rowOf(previous.condition).needsLeader !== true) return false
-  if (previous.heldSince === undefined || previous.isOverdue === false) return false
-  const { state, unwritableSince, unusableSince } = health
-  const wasUnwritableFirst = (row: number): boolean =>
-    (unwritableSince[row] ?? Number.NaN) < (unusableSince[row] ?? Number.NaN)
-  return state.some((current, row) => isUnusable(current) && wasUnwritableFirst(row))
+  const isPendingStall = previous.isOverdue === false && previous.condition !== 'under_min_isr'
+  if (previous.heldSince === undefined || isPendingStall) return false
+  return health.state.some((state, row) => isUnusable(state) && unwritableBeforeUnusable(health, row) !== undefined)
 }
 
 /** Applies the rules by which one condition makes another overdue, or keeps it from becoming overdue. */

@@ -111,6 +111,24 @@ describe('ordinary events never make a condition overdue', () => {
   })
 })
 
+describe('the wait of a partition under min ISR', () => {
+  const alone: Found = { orders: { leader: 2, replicas: [2, 3], isr: [2] } }
+  const paused: Found = { ...alone, dead: [2] }
+  const crashed: Found = { orders: { leader: 3, replicas: [2, 3] }, dead: [3] }
+
+  it.each<[string, (second: number) => Found, number]>([
+    ['goes on while its leader keeps pausing', (second) => (second % 25 < 20 ? alone : paused), 60],
+    ['begins only with the failover that causes it', (second) => (second < 18 ? crashed : alone), 78],
+    [
+      'begins again after a recovery during the pause',
+      (second) => (second < 20 || second >= 30 ? alone : second < 25 ? paused : healthy),
+      90,
+    ],
+  ])('%s', (_, scenario, second) => {
+    expect(firstOverdue(scenario)['under_min_isr']).toBe(second)
+  })
+})
+
 describe('a condition becomes overdue', () => {
   it.each<[string, Found, Readonly<Record<string, number>>]>([
     ['no leader, though there are replicas', { orders: { ...redundant, leader: -1 } }, { leaderless: 10 }],
