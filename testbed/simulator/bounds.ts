@@ -76,6 +76,8 @@ export const bounds = {
   causeMs: 55_000,
   /** src/answers/incidents/cause-rules.ts: replication may take this long to resume after a failed disk. */
   resumeMs: 20_000,
+  /** Time to detect a failed disk that took no replica offline: one poll of the disks at alert pace, with its deadline. */
+  diskPollMs: 25_000,
   /** After an unclean exit, clients recover within the session timeout plus this: an election, and their own retries. */
   afterSessionMs: 9_000,
   /** An incident ends this soon after the recovery. It stays open for a while, so that a relapse belongs to it. */

@@ -167,14 +167,14 @@ const continuesLoss = (fault: Injection, earlier: Injection): boolean =>
 
 /**
  * Whether a failed disk may still account for this fault's symptoms. The disk also stalls the replication of its broker,
- * so a broken link is a second fault only once it has outlasted that stall.
+ * so a broken link is a second fault only once it has outlasted that stall, which may last until the disk's failure shows.
  */
 const hidesBehindDisk = (fault: Injection, other: Injection, period: Period): boolean =>
   fault.type === 'network' &&
   other.type === 'failed disk' &&
   other.from < fault.until &&
   other.servers.some((server) => fault.servers.includes(server)) &&
-  Math.min(fault.until, period.until) <= other.from + bounds.resumeMs
+  Math.min(fault.until, period.until) <= Math.min(other.shownBy, other.from + bounds.diskPollMs) + bounds.resumeMs
 
 function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): Iterable<Objection> {
   const listed = incident.causes.flatMap(claimsOf)
