@@ -71,11 +71,11 @@ export class CoordinatorPolls {
 
   /**
    * Reads these coordinators. One that becomes too slow meanwhile moves to the background, once a prompt one has
-   * responded. The others are then read again, because the records of the wait would count as their lag.
+   * responded. A prompt one whose report has waited for another is read again, because the records that were written
+   * during the wait would count as lag.
    */
   async #readAwaited(coordinators: readonly Coordinator[], read: Read): Promise<PendingReports> {
     let hasPromptReport = false
-    const left = new Set<Coordinator>()
     const pending = pollSlowFirst(coordinators, async (coordinator) => {
       const [startedAt, wasTooSlow] = [this.#setup.clock().mono, coordinator.isTooSlowToAwait]
       const reading = read(coordinator)
@@ -85,13 +85,15 @@ export class CoordinatorPolls {
         if (report !== undefined) return report
         if (hasPromptReport && !wasTooSlow && coordinator.isTooSlowToAwait) break
       }
-      left.add(coordinator)
       this.#continueInBackground(coordinator, reading, startedAt)
       return undefined
     })
-    await Promise.all(pending.values())
-    const others = coordinators.filter((each) => !left.has(each))
-    return left.size === 0 ? pending : this.#readAwaited(others, read)
+    const reports = await Promise.all(coordinators.map(async (each) => pending.get(each)))
+    const outdatedBefore = this.#setup.clock().mono - slowResponseMs
+    const outdated = coordinators.filter(
+      (each, i) => reports[i]?.hasResponded === true && reports[i].answeredAt < outdatedBefore && !each.isSlow,
+    )
+    return new Map([...pending, ...outdated.map((each) => [each, read(each)] as const)])
   }
 
   #isBeingRead(coordinator: Coordinator): boolean {

@@ -71,3 +71,28 @@ it.each([
   expect((await first).fresh.map(({ broker }) => broker.id)).toEqual(awaited)
   expect(pollAgain).toHaveBeenCalledTimes(2 - awaited.length)
 })
+
+it.each([
+  ['reads a prompt coordinator again after another has timed out', 6_000, [6_000, 0]],
+  ['reads each coordinator once if all are prompt', 900, [0, 0]],
+])('a poll %s', async (_, secondReadMs, fetchedAt) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const startedAt = performance.now()
+  const clock = () => ({ mono: performance.now() - startedAt, wall: Date.now() })
+  const setup = { clock, counters: {}, pace: { calmMs: 15_000 } } as unknown as GroupsSetup
+  const coordinators = [0, 1].map((id) =>
+    Object.defineProperties(new Coordinator({ id } as never, {} as never, setup), {
+      isSlow: { value: false },
+      isTooSlowToAwait: { value: false },
+    }),
+  )
+  const read = async ({ broker }: Coordinator): Promise<CoordinatorReport> => {
+    const report = { groups: [], fetchedAt: clock().mono, hasResponded: broker.id === 0 }
+    if (broker.id === 1) await new Promise((resolve) => setTimeout(resolve, secondReadMs))
+    return { ...report, answeredAt: clock().mono } as unknown as CoordinatorReport
+  }
+  const poll = new CoordinatorPolls(setup).poll(coordinators, read)
+  await vi.advanceTimersByTimeAsync(6_000)
+  expect((await poll).fresh.map((report) => report.fetchedAt)).toEqual(fetchedAt)
+})
