@@ -92,6 +92,8 @@ export const bounds = {
    * read.
    */
   stopMs: 1_000,
+  /** From a start without metadata until KafkaHaBlind fires: 15 s for the first reading, and its wait of 75 s. */
+  blindPageMs: 90_000,
   /** A change that closes no socket, such as a preferred election, shows at the next calm poll. */
   calmPollMs: 5_000,
   /** The calm interval of the source `groups`, and for how long its fact is valid. */

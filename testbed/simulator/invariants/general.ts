@@ -76,7 +76,18 @@ export function noServingWhileFailing(moment: Moment): Objection[] {
   return objectionsIn(judgeServing({ failures, readings }))
 }
 
+/**
+ * Whether the process has started while requests were blocked, and has never read the topics. It then knows no
+ * partition, and can only page that it is blind.
+ */
+function isBlindFromStart({ truth: { sight, cluster }, outputs: { exporter } }: Moment): boolean {
+  if (sight.blindSince > cluster.watchedSince || exporter.state.history.topology !== undefined) return false
+  const isDue = cluster.now >= cluster.watchedSince + bounds.blindPageMs
+  return !isDue || exporter.firingAlerts().some(({ name }) => name === 'KafkaHaBlind')
+}
+
 export function alertComesWhenWritesFail(moment: Moment): Objection[] {
+  if (isBlindFromStart(moment)) return []
   const due = { from: moment.truth.cluster.now, until: moment.truth.cluster.now }
   const outages = [...noticeableFailures(moment)].flatMap(({ partition: { write }, noticedMs, text }) =>
     write === 'ok' || noticedMs < bounds.alertWaitMs[write]
