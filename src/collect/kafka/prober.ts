@@ -154,6 +154,11 @@ export class Prober<V> {
     return this.#probing
   }
 
+  /** Makes a responding address unknown until its next probe has ended. */
+  forgetResponse(): void {
+    if (this.state?.up === true) this.state = undefined
+  }
+
   close(): void {
     this.#closed = true
     this.#connection?.destroy()

@@ -66,6 +66,8 @@ export class LivenessSource implements Source<Liveness> {
   readonly #cluster: ClusterIdentityGuard
   #poll = 0
   #isFirstPoll = true
+  /** When the last poll began, in `mono` ms. */
+  #polledAt = Infinity
   #knownBrokers: KnownBrokers = new Map()
   #advertisers = advertisersOf(new Map())
   #lastAddresses: BrokerAddresses = new Map()
@@ -95,6 +97,7 @@ export class LivenessSource implements Source<Liveness> {
       ...(view.service.isStateless && { mayListSome: true }),
     }
     if (view.knownBrokers !== this.#knownBrokers) this.#updateTargets(view.knownBrokers)
+    this.#forgetAfterPause()
     const isChoosing = this.#isFirstPoll && this.#bootstrapServers.length > 1
     this.#isFirstPoll = false
     const ended = new Promise<unknown>((resolve, reject) => {
@@ -126,6 +129,19 @@ export class LivenessSource implements Source<Liveness> {
     if (!isDeepStrictEqual(fromGates, this.#fromGates) || this.#areResponseTimesDue) this.#cachedResult = undefined
     this.#fromGates = fromGates
     return (this.#cachedResult ??= this.#result())
+  }
+
+  /**
+   * Makes the responding targets unknown after a pause of the exporter. Otherwise a broker that crashed during the pause
+   * would seem to have responded a moment before it left the cluster, which is the timing of a clean stop.
+   */
+  #forgetAfterPause(): void {
+    const now = this.#options.clock().mono
+    if (now - this.#polledAt > this.pace.maxAgeMs) {
+      for (const prober of this.#probers.values()) prober.forgetResponse()
+      this.#cachedResult = undefined
+    }
+    this.#polledAt = now
   }
 
   /**

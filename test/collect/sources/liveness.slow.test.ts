@@ -102,6 +102,22 @@ describe('the targets', () => {
     expect(targets.get(b.text)).toMatchObject({ view: { clusterId: 'other' } })
   })
 
+  it.each([
+    ['keep their state between two polls', 5_000, 'up'],
+    ['are unknown after a pause of the exporter, until they respond', 5_001, undefined],
+  ])('%s', async (_, ms, verdict) => {
+    const [a, b] = await Promise.all([startBroker(), startBroker()])
+    const setup = new Setup([a, b], { alertMs: 50, maxAgeMs: 5_000 })
+    await setup.settles([
+      [a, 'up'],
+      [b, 'up'],
+    ])
+    b.behaviours = { Metadata: silent }
+    setup.now += ms
+    await setup.settles([[a, 'up']])
+    expect(verdictsOf(await setup.poll())[b.text]).toBe(verdict)
+  })
+
   it('may be empty, and then a poll ends immediately', async () => {
     expect((await new Setup([]).poll()).targets.size).toBe(0)
   })

@@ -1,7 +1,7 @@
 /** Tracks when each broker last responded to the exporter, and the last period in which it was unresponsive. */
 import type { KnownBrokers, Liveness } from '../../../model/facts/liveness.ts'
 import { addressText } from '../../../model/helpers/address.ts'
-import type { Instant } from '../../../model/time/instant.ts'
+import type { Observed } from '../../../model/view.ts'
 import type { BrokerVerdicts } from './brokers.ts'
 
 /** When a broker responded to the exporter. Times are `mono` ms, except for `answeredWall`. */
@@ -23,13 +23,17 @@ export function nextResponseHistory(
   before: ResponseHistory,
   brokers: BrokerVerdicts,
   brokersBefore: BrokerVerdicts,
-  at: Instant,
+  knownBrokers: KnownBrokers,
+  { value: { targets }, at }: Observed<Liveness>,
 ): ResponseHistory {
   const next = new Map<number, BrokerResponses>()
   for (const [id, { state }] of brokers) {
     const known = before.get(id) ?? never
     const isBack = state === 'up' && brokersBefore.get(id)?.state === 'down'
-    if (state !== 'up') next.set(id, known)
+    // A broker without a probe result, as after a pause of the exporter, has only kept its earlier verdict.
+    const address = knownBrokers.get(id)?.address
+    const isUnprobed = address !== undefined && !targets.has(addressText(address))
+    if (state !== 'up' || isUnprobed) next.set(id, known)
     else {
       const lastUnresponsive = isBack ? { from: known.answeredAt, to: at.mono } : known.lastUnresponsive
       next.set(id, { answeredAt: at.mono, answeredWall: at.wall, lastUnresponsive })

@@ -63,7 +63,7 @@ export function nextSessions(before: SessionHistory, arrived: FactName, context:
   const { view, now } = context
   if (arrived === 'liveness' && view.liveness !== undefined) {
     const { brokers, brokersBefore } = context
-    const responses = nextResponseHistory(before.responses, brokers, brokersBefore, view.liveness.at)
+    const responses = nextResponseHistory(before.responses, brokers, brokersBefore, view.knownBrokers, view.liveness)
     return { ...before, responses, stillFetching: nextStillFetching(before.stillFetching, context) }
   }
   if (arrived === 'quorum') return { ...before, stillFetching: nextStillFetching(before.stillFetching, context) }

@@ -11,6 +11,7 @@ import {
   noSessions,
   type SessionHistory,
 } from '../../../../src/engine/subjects/brokers/sessions.ts'
+import { liveness, up } from '../../../../testbed/scenes/facts.ts'
 import { logEvent } from '../../../../testbed/scenes/logs.ts'
 import { instant } from '../../../support/session-tracker.ts'
 import { server } from '../../../support/synced-server.ts'
@@ -146,7 +147,7 @@ describe('the end of a session is counted', () => {
       const steps = new Steps().at(1_000).ensemble().znodes({ 1: '0xa' }).connections({ '0xa': 6_000 })
       const knownBrokers = new Map([[1, { address: { host: 'kafka1', port: 9092 }, lastListedAt: 0 }]])
       steps.view = { ...steps.view, knownBrokers }
-      return steps.at(12_500).arrives('liveness', { targets: new Map() })
+      return steps.at(12_500).arrives('liveness', liveness({ 1: up() }))
     }
     /** `since`: address -> when its probes began to fail. The broker has last responded at the first address. */
     function fails(steps: Steps, reason: 'hung' | 'refused', since: Record<string, number>): Steps {

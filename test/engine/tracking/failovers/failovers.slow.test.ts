@@ -137,6 +137,12 @@ describe('failovers', () => {
     expect(cluster.for(10, { 2: 'refused' }, [1, 3]).summaries).toEqual(['2 unknown ...'])
   })
 
+  it('does not date the last response of a broker by the probes of others after a pause of the exporter', () => {
+    const cluster = new Cluster()
+    cluster.store.pass(60_000).receives('liveness', liveness({ 1: up(), 3: up() }))
+    expect(cluster.for(10, { 2: 'hung' }, [1, 3]).summaries).toEqual(['2 unknown ...'])
+  })
+
   it('does not report a crash for a broker that keeps its session while it closes its logs for 40 s', () => {
     const { store } = new Cluster()
     const left: PartitionSpec = { leader: 1, replicas, isr: [1, 3] }
