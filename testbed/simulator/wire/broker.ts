@@ -26,6 +26,8 @@ export interface Sent {
 
 interface Open extends Sent {
   readonly respond: (body: Buffer) => void
+  /** Whether the exporter has closed the connection of this Fetch. It never repeats one, and so never learns its fate. */
+  readonly isAbandoned: () => boolean
   /** Undefined until a handler takes the request. */
   takenAt?: number
   /** The request waits for the cluster. */
@@ -106,7 +108,8 @@ export class BrokerServer {
       this.#lose(sent, loss, peer)
       return
     }
-    const open: Open = { ...sent, respond }
+    const isAbandoned = (): boolean => request.api === 'Fetch' && !peer.isOpen && !this.lost.includes(sent)
+    const open: Open = { ...sent, respond, isAbandoned }
     const timeout = this.#faultOn('time-out-requests', request)
     if (timeout !== undefined)
       after(timeout.ms, () => {
@@ -145,6 +148,7 @@ export class BrokerServer {
     if (Buffer.isBuffer(reply)) {
       this.#open.delete(open)
       open.isAnswered = true
+      if (open.isAbandoned()) this.lost.push(open)
       open.respond(reply)
       return
     }
