@@ -8,6 +8,7 @@ import type { Application, Condition } from '../applications/application.ts'
 import type { Limit } from '../applications/story.ts'
 import type { ApplicationTruth, Fact } from '../applications/truth.ts'
 import { bounds } from '../bounds.ts'
+import { defaultOffsetsRetentionMinutes } from '../kafka/groups.ts'
 import type { Moment, Objection } from './invariant.ts'
 
 interface Sample extends Fact {
@@ -25,6 +26,8 @@ interface Look extends Sample {
   readonly recordEvery: number
   /** The seconds by which a slow broker may delay a reading. */
   readonly delay: number
+  /** offsets.retention.minutes, in seconds. */
+  readonly retention: number
 }
 
 export const sampleEveryMs = 5_000
@@ -39,6 +42,7 @@ export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<O
   const { now, watchedSince } = truth.cluster
   // A new process restores its alerts only after its first polls.
   if (now % sampleEveryMs !== 0 || now < watchedSince + bounds.silenceMs) return
+  const retention = 60 * (truth.cluster.setup.offsetsRetentionMinutes ?? defaultOffsetsRetentionMinutes)
   for (const known of truth.applications) {
     const { application, facts } = known
     const fact = facts.at(-1)
@@ -51,7 +55,7 @@ export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<O
     if (truth.lastWatchedBefore(1_000 * (past[0]?.second ?? Infinity)) === -Infinity) past.length = 0
     past.push(sample)
     const delay = (bounds.slowRoundTrips * truth.sight.responseMs()) / 1_000
-    const look = { ...sample, application, limit, past, recordEvery: traffic?.every ?? 1, delay }
+    const look = { ...sample, application, limit, past, recordEvery: traffic?.every ?? 1, delay, retention }
     const checks = fact.isHealthy
       ? [leavesAlone, seesRhythm]
       : [alertsOnLag, namesTheFault, alertsOnLoss, countsSkips, seesSkipAtStart, seesRecovery]
@@ -232,6 +236,10 @@ function* seesRecovery(look: Look): Iterable<string> {
   const { application, second, condition, answer, limit, past } = look
   // A group that a `group.limits` entry names is expected to exist, so its deletion is not a recovery.
   if (condition === 'retired' && limit.namesGroup === true) return
+  // From outside, a deletion just before the offsets would have expired looks like their expiry.
+  const wasAboutToExpire = (each: Fact): boolean =>
+    each.condition === 'crashed' && each.commitAge >= look.retention - 2 * notice
+  if (condition === 'retired' && past.some(wasAboutToExpire)) return
   const hasHeld = (holds: (sample: Sample) => boolean): boolean =>
     second - heldSince(past, (each) => !each.isBlind && holds(each)) >= 2 * poll
   // From outside, only a commit shows that records were read.
