@@ -19,8 +19,11 @@ import type { TopicJson } from '../../outputs/web/api/topics.ts'
 /** More partitions would push the verdict off the screen. */
 const maxPartitions = 20
 
+/** An exporter of 2.0.0 sends no `lastChanges`. */
+type ReceivedTopic = Omit<TopicJson, 'lastChanges'> & Partial<Pick<TopicJson, 'lastChanges'>>
+
 /** `pageUrl` is the address of the topic's page, which has the rest of each list. */
-export function topicText(topic: TopicJson | UnknownTopic, pageUrl: string): string {
+export function topicText(topic: ReceivedTopic | UnknownTopic, pageUrl: string): string {
   const summary = `Topic ${nameText(topic.topic, 249)}: ${topic.summary}`
   if ('nearest' in topic) {
     const names = topic.nearest.map((name) => nameText(name, 249))
@@ -28,7 +31,7 @@ export function topicText(topic: TopicJson | UnknownTopic, pageUrl: string): str
     return `${verdictLine({ level: topic.level, summary, advice })}\n`
   }
   const { level, cluster, partitions, partitionCount, groups = [], groupCount = 0, risks, incidents } = topic
-  const { changes, moreChanges } = topic.lastChanges
+  const { changes = [], moreChanges = 0 } = topic.lastChanges ?? {}
   const shown = partitions.slice(0, maxPartitions)
   const more = (number: number): string[] => (number > 0 ? [`and ${number} more`] : [])
   const section = (title: string, lines: readonly string[]): string[] =>

@@ -3,6 +3,7 @@ import { Writable } from 'node:stream'
 import { describe, expect, it } from 'vitest'
 import { nearestNames } from '../../../../src/answers/topics/names.ts'
 import { runStatus } from '../../../../src/commands/cli/status.ts'
+import { topicText } from '../../../../src/commands/cli/topic-text.ts'
 import type { TopicJson, TopicListJson } from '../../../../src/outputs/web/api/topics.ts'
 import type { WebDeps } from '../../../../src/outputs/web/contract.ts'
 import { fleetRoutes } from '../../../../src/outputs/web/fleet-routes.ts'
@@ -351,6 +352,11 @@ it.each(['/topics', '/topics?topic=orders'])("%s links Kafka's terms to headings
 })
 
 describe('status --topic', () => {
+  it('reads the response of 2.0.0, which has no changes', async () => {
+    const { lastChanges: _, ...topic } = await json(calm, '/api/v1/topic?topic=orders')
+    expect(topicText(topic, '')).toMatch(/^OK: Topic orders/)
+  })
+
   it.each([
     ['orders', calm, 0, 'OK: Topic orders: Can be written and read. Tolerates 1 broker failure.'],
     [
