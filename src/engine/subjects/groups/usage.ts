@@ -144,7 +144,9 @@ export const isRetired = (id: string, usage: GroupUsage): boolean => usage.succe
  */
 export function isInUse(id: string, usage: GroupUsage, limit: GroupLimit, nowMs: number): boolean {
   if (!usage.isIdle) return true
-  const usedAt = usage.usedAt ?? (isSelectedBy(limit) ? readUntil(usage) : -Infinity)
+  // Each deployment leaves a group with a generated id behind. So such a group counts only once its consumers were seen.
+  const mayEstimate = isSelectedBy(limit) && usage.stem === undefined
+  const usedAt = usage.usedAt ?? (mayEstimate ? readUntil(usage) : -Infinity)
   if (isRetired(id, usage) || nowMs - usedAt > groupAbandonedAfterMs + limit.maxLagMs) return false
   return (!usage.hadMembers && nowMs - usedAt < pausedMs) || isRegular(usage, limit)
 }

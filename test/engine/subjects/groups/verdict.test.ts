@@ -150,6 +150,16 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
     'no_consumers, lasts',
     () => new Story(selected).stop().set({ committed: 1_000, start: 9_000 }).run(120),
   ],
+  [
+    'a selected group with a generated id, which an earlier deployment has left behind',
+    'no_consumers, lasts',
+    () => new Story(selected).with({ id: 'billing-1700000000' }).stop().run(120),
+  ],
+  [
+    'the same, but its consumers were seen to stop',
+    'consumers_gone, alerts',
+    () => new Story(selected).with({ id: 'billing-1700000000' }).run(60).stop().run(120),
+  ],
   ['an expected group vanishes', 'missing, alerts', () => running(named).with({ exists: false }).run(15)],
   [
     'an earlier entry ignores it',
