@@ -132,6 +132,9 @@ export class RunningSources {
   pollOnChanges(before: State, after: State): void {
     this.#catchUp.observe(after.view)
     for (const name of triggered(before.history, after.history)) this.trigger(name)
+    // These sources read nothing while the topology is stale, so they need a poll even if it returns unchanged.
+    if (before.view.topology === undefined && after.view.topology !== undefined)
+      for (const name of ['offsets', 'groups'] as const) this.trigger(name)
   }
 
   refresh(requestedAt: number, deadlineMs: number | undefined, further?: readonly FactName[]): Promise<unknown> {

@@ -13,6 +13,26 @@ function story(mode: Setup['mode'], faults: readonly TimedAct[], seconds: number
 const withCanary = ({ setup, acts }: Story): Story => ({ setup: { ...setup, canary: true }, acts })
 
 export const requestStories: Readonly<Record<string, Story>> = {
+  /** The metadata returned unchanged, which triggered no poll, so the lag was missing for another interval. */
+  'lag-returns-with-metadata': {
+    setup: {
+      mode: 'kraft',
+      brokers: 3,
+      topics: [
+        { name: 'orders', replicas: '312 123 213', minIsr: 3 },
+        { name: '__consumer_offsets', replicas: '321 231', minIsr: 1 },
+      ],
+      combined: true,
+      answersLate: true,
+      timing: 523,
+      applications: [{ name: 'billing', topics: ['orders'], type: 'classic', commitEvery: 5 }],
+    },
+    acts: [
+      { after: 60, do: 'lose-requests', brokers: [1, 2, 3], requests: 'Metadata', closesAfterMs: 2_000 },
+      { after: 15, do: 'heal' },
+      { after: 450, do: 'wait-until-fresh' },
+    ],
+  },
   /** The canary's missed deadlines from before the slowness was measured made the status critical for minutes. */
   'canary-through-slow-broker': withCanary(
     story('kraft', [{ after: 15, do: 'slow-requests', brokers: [3], requests: 'all', ms: 12_000 }], 160),
