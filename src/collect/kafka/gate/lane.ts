@@ -398,9 +398,11 @@ export class Lane implements LaneState {
     return this.isThrottled && isAdvancing && unblockedNow() + minTakenMs < until + maxQuotaWaitMs
   }
 
-  async #confirm({ sender, until }: QueuedRequest): Promise<void> {
+  async #confirm({ sender, until, responseMs, deadlineMs: wholeMs }: QueuedRequest): Promise<void> {
     this.#isConfirming = true
-    const usualMs = Math.max(this.isThrottled ? unannouncedThrottleMs : 1, until - unblockedNow())
+    // In a slow lane, the wait for a request handler can outlast the usual deadline. The ping still needs its time then.
+    const leftMs = Math.min(wholeMs, stretchedDeadlineMs(until, responseMs) - unblockedNow())
+    const usualMs = Math.max(this.isThrottled ? unannouncedThrottleMs : 1, leftMs)
     const deadlineMs = responseDeadlineMs(usualMs, this.#setup.probeMs())
     const confirmed = await (this.traits.skipsPing === true
       ? this.connection.connect(sender, deadlineMs)

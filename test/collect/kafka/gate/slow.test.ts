@@ -62,6 +62,17 @@ it('serves six busy lanes of an overloaded broker, and neither reports nor repea
   expect(fake.count('ListOffsets')).toBe(results.get('ListOffsets')?.length)
 })
 
+it('gives a ping its time after a long wait for a request handler, although the probes are prompt', async () => {
+  const { cluster, broker, address } = await slowBroker(6_000, 600)
+  const apis: ApiName[] = ['ListOffsets', 'Metadata', 'ListGroups', 'DescribeConfigs']
+  for (const api of apis) {
+    await cluster.ask(broker, callOf(api))
+    await cluster.pass(5)
+  }
+  const requests = apis.map((api) => cluster.pool().request(address, () => callOf(api), deadlineMs))
+  expect((await cluster.finish(Promise.all(requests))).map(({ ok }) => ok)).toEqual([true, true, true, true])
+})
+
 it("forgets a lane's response time when the overload has ended", async () => {
   const { cluster, broker, gate, text } = await slowBroker(5_000, 5_000)
   await cluster.ask(broker, callOf('ListOffsets'))
