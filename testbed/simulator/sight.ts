@@ -1,7 +1,13 @@
 /** How the faults of the wire limit what the exporter can see, and when they have ended. */
+import { canaryDeadlines } from '../../src/collect/sources/canary/attempt.ts'
 import { bounds } from './bounds.ts'
 import { isServing, stepMs, type Broker, type Cluster } from './kafka/cluster.ts'
 import type { WireFault } from './kafka/request-faults.ts'
+
+const delaysWritesNotProbes = (fault: WireFault): boolean =>
+  fault.do === 'slow-requests' &&
+  fault.ms >= canaryDeadlines.writeMs &&
+  ['Produce', 'all-but-probes'].includes(fault.requests)
 
 export class Sight {
   /** The faults of the wire so far. */
@@ -12,6 +18,11 @@ export class Sight {
   stalledUntil = 0
   /** Since when requests may have gone without a response. The values that they bring can then be missing for long. */
   blindSince = Infinity
+  /**
+   * When writes first became slow at a broker that answers its probes promptly. Until the first such write is answered,
+   * that broker cannot be distinguished from one with a hung disk.
+   */
+  slowWritesFrom: number | undefined
 
   get isImpaired(): boolean {
     return this.faults.length > 0
@@ -48,6 +59,7 @@ export class Sight {
     const { now, brokers, quorumLeader, partitions, watchedSince } = cluster
     if (brokers.some(({ faults }) => faults.some((fault) => fault.do !== 'slow-requests')))
       this.blindSince = Math.min(this.blindSince, now)
+    if (brokers.some(({ faults }) => faults.some(delaysWritesNotProbes))) this.slowWritesFrom ??= now
     const isInSync = partitions.every(({ isr, replicas }) => isr.length === replicas.length)
     const isRepaired = brokers.every(isWell) && isInSync && quorumLeader !== undefined
     this.repairedAt = Math.max(isRepaired ? this.repairedAt : now + stepMs, this.stalledUntil, watchedSince)

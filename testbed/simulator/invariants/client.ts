@@ -15,7 +15,8 @@ export function healthySince(truth: Truth): number {
   const relievedAt = Math.max(...cluster.brokers.map(({ heap }) => (heap?.since ?? -Infinity) + bounds.heapMs))
   // So do leaked connections.
   const leakEndedAt = cluster.leak === undefined ? -Infinity : (cluster.leak.until ?? Infinity) + bounds.openFilesMs
-  const recoveredAt = Math.max(failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil)
+  const seemedHungUntil = cluster.isCanaryWriting ? (sight.slowWritesFrom ?? -Infinity) + sight.responseMs() : -Infinity
+  const recoveredAt = Math.max(seemedHungUntil, failedUntil, noFailoverUntil, seemedDownUntil, staleConfigsUntil)
   const since = Math.max(recoveredAt + bounds.recoveryMs, exitedAt + bounds.stopMs, relievedAt, leakEndedAt)
   // While requests may be unanswered, bad news may last: the exporter may lack the fact that ends it, and the canary's
   // own writes may be among those requests.
