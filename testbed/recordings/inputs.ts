@@ -8,6 +8,8 @@ export type Poll = {
     readonly source: Name
     readonly startedAt: Instant
     readonly tookMs: number
+    /** Whether may-stop has asked for the poll. */
+    readonly isRequested?: boolean
     /** Undefined if no target gave a usable response. */
     readonly fact: Facts[Name] | undefined
     readonly failure: PollFailure | undefined
