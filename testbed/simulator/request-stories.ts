@@ -85,5 +85,22 @@ export const requestStories: Readonly<Record<string, Story>> = {
       { after: 15, do: 'wait' },
     ],
   },
+  /** The hung broker was asked for the topic configs, so nothing proved ZooKeeper's quorum for its restart. */
+  'plan-beside-hung-disk': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '132 231 321', minIsr: 3 }],
+      canary: true,
+      timing: 250,
+      withoutQuorumAddresses: true,
+    },
+    acts: [
+      { after: 5, do: 'block-fetches', broker: 3 },
+      { after: 11, do: 'hang-disk', broker: 3 },
+      { after: 11, do: 'heal' },
+      { after: 10, do: 'wait' },
+    ],
+  },
   overload: story('kraft', [{ after: 8, do: 'slow-requests', brokers: all, requests: 'all', ms: 3_500 }], 90),
 }

@@ -193,7 +193,8 @@ export class TopicConfigReader {
 
   /**
    * Chooses the broker to ask: the broker that responded last, else a random broker. Choosing randomly keeps several
-   * exporters from all blocking threads of the same broker.
+   * exporters from all blocking threads of the same broker. A broker whose gate would hold the request back, as behind a
+   * hung disk, is the last choice.
    *
    * When a broker becomes available, a random broker is chosen again. Otherwise all exporters would stay with the first
    * broker that returned after an outage.
@@ -201,10 +202,12 @@ export class TopicConfigReader {
   #chooseBroker(brokers: readonly AnsweringBroker[], { hasQuorum }: RequestLimits): AnsweringBroker | undefined {
     const { clock, random = Math.random } = this.#setup
     const eligible = askableBrokers(this.#pool.gates, brokers, clock().mono, hasQuorum)
-    const randomBroker = eligible[Math.floor(random() * eligible.length)]
+    const free = eligible.filter(({ address }) => this.#pool.gates.of(address).isFree('zookeeper'))
+    const preferred = free.length > 0 ? free : eligible
+    const randomBroker = preferred[Math.floor(random() * preferred.length)]
     const hasJoined = eligible.some(({ text }) => !this.#chosenAmong.has(text))
     this.#chosenAmong = new Set(eligible.map(({ text }) => text))
-    return hasJoined ? randomBroker : (eligible.find(({ text }) => text === this.#lastAnswered) ?? randomBroker)
+    return hasJoined ? randomBroker : (preferred.find(({ text }) => text === this.#lastAnswered) ?? randomBroker)
   }
 }
 
