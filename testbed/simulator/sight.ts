@@ -23,6 +23,8 @@ export class Sight {
    * that broker cannot be distinguished from one with a hung disk.
    */
   slowWritesFrom: number | undefined
+  /** Broker id -> the last second in which it had no free request handler, and so responded to nothing. */
+  readonly handlersTakenAt = new Map<number, number>()
 
   get isImpaired(): boolean {
     return this.faults.length > 0
@@ -60,6 +62,7 @@ export class Sight {
     if (brokers.some(({ faults }) => faults.some((fault) => fault.do !== 'slow-requests')))
       this.blindSince = Math.min(this.blindSince, now)
     if (brokers.some(({ faults }) => faults.some(delaysWritesNotProbes))) this.slowWritesFrom ??= now
+    for (const { id, hasFreeHandler } of brokers) if (!hasFreeHandler) this.handlersTakenAt.set(id, now)
     const isInSync = partitions.every(({ isr, replicas }) => isr.length === replicas.length)
     const isRepaired = brokers.every(isWell) && isInSync && quorumLeader !== undefined
     this.repairedAt = Math.max(isRepaired ? this.repairedAt : now + stepMs, this.stalledUntil, watchedSince)

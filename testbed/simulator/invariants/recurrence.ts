@@ -26,7 +26,9 @@ const faultsOf = ({ chronicle }: Truth, id: number): readonly Injection[] =>
  */
 function unstableSince(truth: Truth, id: number): number | undefined {
   const { now } = truth.cluster
-  const watchedSince = Math.max(truth.cluster.watchedSince, truth.sight.stalledUntil)
+  // A broker without a free handler does not respond between its pauses, so they look like one failure.
+  const { stalledUntil, handlersTakenAt } = truth.sight
+  const watchedSince = Math.max(truth.cluster.watchedSince, stalledUntil, handlersTakenAt.get(id) ?? 0)
   const faults = faultsOf(truth, id)
   if (faults.length < truth.chronicle.injections.length || faults.some(({ type }) => type !== 'pause')) return undefined
   const seen = faults.filter(
