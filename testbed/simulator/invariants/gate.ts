@@ -15,11 +15,14 @@ const ofThisProcess = ({ cluster }: Truth, sent: readonly Sent[]): readonly Sent
   sent.filter(({ process }) => process === cluster.watchedSince)
 
 const isTest = ({ request }: Sent): boolean => request.api === 'Metadata' && requestedTopicCount(request) === 1
+/** A request and its repeat are of one kind. DescribeConfigs has several lanes, which ask for different configs. */
+const kindOf = ({ request: { api, body } }: Sent): string => (api === 'DescribeConfigs' ? body.toString('hex') : api)
 const apisOf = (sent: readonly Sent[]): string => sent.map(({ request }) => request.api).join(', ')
 
 /**
  * The exporter holds at most `bounds.handlers` of a broker's handlers. The manual allows one more for each of these: a
- * second fault or a late request for topics, the test of the authorizer, the list of reassignments, and the canary.
+ * second fault or a request for topics beside three other kinds of request, the test of the authorizer, the list of
+ * reassignments, and the canary.
  */
 export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Objection> {
   // A proxy's timeout only closes the connections of the requests that another fault has blocked.
@@ -28,7 +31,7 @@ export function* fewHandlersAreHeld({ truth, brokers }: Moment): Iterable<Object
   for (const { broker, holding } of brokers) {
     const held = ofThisProcess(truth, holding).filter(({ request }) => isAmong('all-but-probes', request))
     const has = (api: string): boolean => held.some(({ request }) => request.api === api)
-    const isMetadataFourth = has('Metadata') && new Set(held.map(({ request }) => request.api)).size > bounds.handlers
+    const isMetadataFourth = has('Metadata') && new Set(held.map(kindOf)).size > bounds.handlers
     const extras = [
       faults > 1 || isMetadataFourth,
       held.some(isTest),
