@@ -35,13 +35,25 @@ function impactBeforeRestartMs({ from, gaps, impactPeriods }: Incident, { cluste
   return sum(impactPeriods.map((period) => Math.max(0, Math.min(period.until ?? Infinity, countsFrom) - period.from)))
 }
 
+/** The part of an incident's impact that lies in this process's gaps. Only the incident counts through a short gap. */
+function impactInGapsMs({ gaps, impactPeriods }: Incident, { cluster }: Truth): number {
+  const own = gaps.filter(({ from }) => from > instantAt(cluster.watchedSince).wall)
+  return sum(
+    own.flatMap((gap) =>
+      impactPeriods.map(({ from, until = Infinity }) =>
+        Math.max(0, Math.min(until, gap.until ?? gap.from) - Math.max(from, gap.from)),
+      ),
+    ),
+  )
+}
+
 export function* countersAgreeWithIncidents({ truth, outputs }: Moment): Iterable<Objection> {
   if (!isOutageOver(truth)) return
   const incidents = outputs.exporter.incidents()
   // docs/reference/verdicts.md: an incident takes back the time in which only the exporter could not reach a broker, and a
   // counter cannot. The counter may then be higher, but never lower.
   const mayBeHigher = truth.seemedDownUntil > 0 || truth.sight.isImpaired
-  const earlierMs = sum(incidents.map((incident) => impactBeforeRestartMs(incident, truth)))
+  const uncountedMs = sum(incidents.map((each) => impactBeforeRestartMs(each, truth) + impactInGapsMs(each, truth)))
   for (const { name } of truth.cluster.setup.topics) {
     const counted = counterMs(outputs, name)
     const reported = sum(
@@ -49,7 +61,7 @@ export function* countersAgreeWithIncidents({ truth, outputs }: Moment): Iterabl
     )
     if (counted === undefined || (mayBeHigher && counted > reported)) continue
     const toleranceMs = bounds.roundingMs * Math.max(1, incidents.length)
-    if (counted > reported + toleranceMs || counted < reported - earlierMs - toleranceMs)
+    if (counted > reported + toleranceMs || counted < reported - uncountedMs - toleranceMs)
       yield ['the counter and the incidents differ', `${name}: ${seconds(counted)} and ${seconds(reported)}`]
   }
 }
