@@ -78,7 +78,9 @@ async function slowedDown({ slow, delayed, seconds, mode }: Story, limitSeconds:
       expect(records / recordsPerSecond, `records of ${what}`).toBeGreaterThanOrEqual(low - 1)
       expect(records / recordsPerSecond, `records of ${what}`).toBeLessThanOrEqual(1.25 * high + toleranceSeconds)
       if (lagSeconds === undefined) continue
-      expect(lagSeconds, `seconds of ${what}`).toBeGreaterThanOrEqual(0.75 * low - 2)
+      // A high watermark is dated by its arrival, so a delayed response makes its records look that much younger.
+      const lateSeconds = delayed === 'response' && slow === 'all' ? seconds : 0
+      expect(lagSeconds, `seconds of ${what}`).toBeGreaterThanOrEqual(0.75 * low - Math.max(2, lateSeconds))
       expect(lagSeconds, `seconds of ${what}`).toBeLessThanOrEqual(1.25 * high + toleranceSeconds)
     }
     return seen
