@@ -7,7 +7,7 @@ import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import { fixed, time, type FieldShifts } from '../../../model/time/time-shift.ts'
 import { mapRows } from '../../../model/facts/topology.ts'
-import { isRunningUnreachable, isPortClosed } from '../../subjects/brokers/brokers.ts'
+import { isRunningUnreachable, isPortClosed, isProbeLate } from '../../subjects/brokers/brokers.ts'
 import { detailOf, isFailedStart } from '../../subjects/brokers/exit-causes.ts'
 import { podOfServer } from '../../questions/servers/pod-causes.ts'
 import { maintainedServers } from '../turn-phases.ts'
@@ -201,7 +201,9 @@ function isBackInSync(
   // A single broker has nothing to catch up with, and gives no metadata while it rejects the exporter.
   if (judgement.brokers.size === 1 && isRunningUnreachable(judgement.brokers.get(Number(id)))) return true
   if (backAt === undefined || metadata?.isListed !== true || metadata.readAt < backAt) return false
-  if (judgement.replication === undefined || judgement.brokers.get(Number(id))?.state === 'down') return false
+  const broker = judgement.brokers.get(Number(id))
+  // A slow broker whose probe is late may have failed again.
+  if (judgement.replication === undefined || broker?.state === 'down' || isProbeLate(broker)) return false
   const share = judgement.replication.perBroker.get(Number(id))
   return share === undefined || share.inSync === share.replicas
 }

@@ -3,7 +3,7 @@ import { withCauseOfProcess } from '../../../../src/engine/tracking/failovers/se
 import type { ServerFailureCause, FailedServer, Failover } from '../../../../src/engine/records/failovers.ts'
 import { labelText } from '../../../../src/outputs/metrics/label-text.ts'
 import { dead, ensemble, follows, leads, znodes } from '../../../../testbed/scenes/coordinators.ts'
-import { down, liveness, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
+import { down, liveness, textOf, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { scenes } from '../../../../testbed/scenes/scenes.ts'
 import { startedAt, TestStore } from '../../../../testbed/scenes/state.ts'
 
@@ -141,6 +141,17 @@ describe('failovers', () => {
     const cluster = new Cluster()
     cluster.store.pass(60_000).receives('liveness', liveness({ 1: up(), 3: up() }))
     expect(cluster.for(10, { 2: 'hung' }, [1, 3]).summaries).toEqual(['2 unknown ...'])
+  })
+
+  it('does not end a failure while the probe of the returned broker is late', () => {
+    const cluster = new Cluster().for(18, { 2: 'refused' }).for(4, { 2: 'refused' }, [1, 3]).for(1, {}, [1, 3])
+    const late = { ...except({}), late: [textOf(2)] }
+    cluster.store
+      .receives('liveness', late)
+      .receives('topology', listing(1, 2, 3))
+      .tick(500)
+    expect(cluster.summaries).toEqual(['2 crash ...'])
+    expect(cluster.for(2, {}).summaries).toEqual(['2 crash'])
   })
 
   it('does not report a crash for a broker that keeps its session while it closes its logs for 40 s', () => {
