@@ -2,6 +2,7 @@
  * Invariant 9, the faults in a report: the first cause began first, each listed fault happened, and no evident fault is
  * missing. No check asks which fault led to which.
  */
+import { maxResponseMs } from '../../../src/model/facts/response-times.ts'
 import type { Cause, Incident } from '../../../src/model/records/incident.ts'
 import { overlaps, type Period } from '../../judges/periods.ts'
 import type { Injection } from '../../judges/reports/truth.ts'
@@ -176,6 +177,13 @@ const hidesBehindDisk = (fault: Injection, other: Injection, period: Period): bo
   other.servers.some((server) => fault.servers.includes(server)) &&
   Math.min(fault.until, period.until) <= Math.min(other.shownBy, other.from + bounds.diskPollMs) + bounds.resumeMs
 
+/**
+ * Whether a pause may still be a fault of the exporter's own network. While no broker can witness the pause, only a hang
+ * for as long as a client waits confirms it.
+ */
+const lacksWitness = ({ cluster }: Truth, { type, from }: Injection): boolean =>
+  type === 'pause' && cluster.now - from < maxResponseMs && cluster.brokers.every(({ process }) => process === 'paused')
+
 function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): Iterable<Objection> {
   const listed = incident.causes.flatMap(claimsOf)
   const episodes = incident.servers.map((episode): Claim => ({
@@ -186,7 +194,7 @@ function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): It
   const faults = faultsIn(truth, period)
   // The exporter may see a server failure before it has to, so the listed faults count as seen too.
   const seen = faults.filter((each) => isEvidentIn(period, each) || listed.some((claim) => names(claim, each)))
-  for (const fault of faults.filter((each) => isEvidentIn(period, each))) {
+  for (const fault of faults.filter((each) => isEvidentIn(period, each) && !lacksWitness(truth, each))) {
     if (seen.some((other) => continuesLoss(fault, other) || hidesBehindDisk(fault, other, period))) continue
     // A stop is no fault, and neither is the kill that repairs a listed one. The server's own episode is enough.
     const mayBeWork = fault.type.endsWith('stop') || (fault.type === 'kill' && listed.some((c) => isAbout(c, fault)))
