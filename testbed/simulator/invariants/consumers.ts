@@ -38,6 +38,16 @@ const [lagAlert, lossAlert] = ['KafkaConsumerGroupBehind', 'KafkaRecordsLost']
 
 const pasts = new WeakMap<ApplicationTruth, Sample[]>()
 
+/**
+ * Whether the clock was stepped while the exporter was down. From outside, the records' timestamps are then wrong, so a
+ * lag counts only from the exporter's start.
+ */
+function startedWithWrongClock({ acts, unwatched }: Moment['truth']): boolean {
+  return acts.some(
+    ({ do: act, at }) => act === 'step-clock' && unwatched.some(({ from, until }) => from <= at && at <= until),
+  )
+}
+
 export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<Objection> {
   const { now, watchedSince } = truth.cluster
   // A new process restores its alerts only after its first polls.
@@ -48,6 +58,7 @@ export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<O
     const fact = facts.at(-1)
     if (fact === undefined) continue
     const { name, traffic, limit = { maxLag: 7_200, wait: 300 } } = application.setup
+    if (startedWithWrongClock(truth) && now < watchedSince + 1_000 * (limit.maxLag + notice)) continue
     const answer = answerOn(outputs.exporter, application)
     const sample = { ...fact, answer, isBlind: fact.second <= Math.max(0, fact.troubledAt) + notice }
     const past = pasts.getOrInsert(known, [])
