@@ -41,10 +41,14 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
         // While a group cannot commit, its lag is counted from the last commit that was read. It may have committed since.
         const isStalled = unit === 'records' && second <= stalledAt + notice
         const highest = high + (isStalled ? partition.highWatermark - (truths[0]?.offset ?? 0) : 0)
-        const what = `${groupId} in ${nameOf(partition)}: ${value} ${unit}, and not ${low} to ${highest}`
+        // A record's time is interpolated between the polls around it. If requests were unanswered for long, and the
+        // writes stopped meanwhile, the last records seem to be from the end of that gap.
+        const isFromGap = truths.every((lag) => 1_000 * (second - lag.seconds) >= truth.sight.blindSince)
+        const lowest = unit === 'seconds' && !isClear && heldSeconds <= notice && isFromGap ? 0 : low
+        const what = `${groupId} in ${nameOf(partition)}: ${value} ${unit}, and not ${lowest} to ${highest}`
         if (value === undefined) {
           if (isClear && unit === 'records' && truths.length === recent.length) yield ['a lag is missing', what]
-        } else if (value < low || value > highest)
+        } else if (value < lowest || value > highest)
           yield [`a lag is too ${value < low ? 'low' : 'high'} (${unit})`, what]
       }
     }
