@@ -15,7 +15,10 @@ const alertPaceDurationMs = 60_000
 /** New leaders report their offsets, and their followers fetch again, within this time after a change. */
 const settlesWithinMs = 5_000
 
-/** The waits for an undecided broker (subjects/brokers/undecided.ts) end within this time after a change. */
+/**
+ * How long a change counts as recent, so that every poll is judged. The waits for an undecided broker
+ * (subjects/brokers/undecided.ts) need those polls, and end within this time.
+ */
 const decidedWithinMs = 2_000
 
 /** The sources whose facts show stalled writes. */

@@ -6,7 +6,8 @@
  * keeps each source's newest repeat, and catches up before anything else happens: a new fact, a request, or a fact
  * going stale. So a change is judged as promptly, and from the same state, as if every repeat had been judged.
  *
- * In any other cluster, repeats are judged about once a second, except just after a change (`#isRedundant`).
+ * While the cluster is not steady, repeats are judged about once a second. Just after a change, every repeat is judged
+ * (`#isRedundant`).
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ClientFiles } from '../model/settings/client-files.ts'

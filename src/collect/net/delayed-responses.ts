@@ -12,8 +12,8 @@ const windowSize = 60
 const longDelayMs = 200
 const shortDelayMs = 50
 /**
- * So many long delays in a row are a change of the server's usual response time, and do not count. Packets are lost at
- * random, so prompt responses come between their delays.
+ * The number of long delays in a row from which they count as a change of the server's usual response time, and not as
+ * packet loss. Packets are lost at random, so a lossy link has prompt responses between the delayed ones.
  */
 const steadyRun = 12
 

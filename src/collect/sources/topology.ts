@@ -302,8 +302,8 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     const checked = this.#request(from, names, deadlineMs).then((answer) => {
       if (answer.ok) this.#hiddenTopics.take(names, answer.value.deniedTopics, now)
     })
-    // A slow broker's response would hold back new leaders and ISRs for several round trips. So while the topics are
-    // unchanged, that response goes into a later poll.
+    // While the topics are unchanged, do not wait for a slow broker's response, because the wait would hold back new
+    // leaders and ISRs for several round trips. A later poll reports the hidden topics.
     const isRoutine = before !== undefined && sameLayout(before, topology.partitions.layout)
     if (!isRoutine || !hasSlowProbes(from, view.liveness?.value)) await checked
   }

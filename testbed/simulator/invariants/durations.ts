@@ -35,7 +35,10 @@ function impactBeforeRestartMs({ from, gaps, impactPeriods }: Incident, { cluste
   return sum(impactPeriods.map((period) => Math.max(0, Math.min(period.until ?? Infinity, countsFrom) - period.from)))
 }
 
-/** The part of an incident's impact that lies in this process's gaps. Only the incident counts through a short gap. */
+/**
+ * The part of an incident's impact that lies in this process's gaps. The counter lacks that part, because an incident
+ * counts the time of a short gap, and the counter does not.
+ */
 function impactInGapsMs({ gaps, impactPeriods }: Incident, { cluster }: Truth): number {
   const own = gaps.filter(({ from }) => from > instantAt(cluster.watchedSince).wall)
   return sum(

@@ -26,7 +26,10 @@ export interface Sent {
 
 interface Open extends Sent {
   readonly respond: (body: Buffer) => void
-  /** Whether the exporter has closed the connection of this Fetch. It never repeats one, and so never learns its fate. */
+  /**
+   * Whether this is a Fetch whose connection the exporter has closed. Such a Fetch counts as lost: the exporter never
+   * repeats a Fetch, and so never learns that the handler is free again.
+   */
   readonly isAbandoned: () => boolean
   /** Undefined until a handler takes the request. */
   takenAt?: number

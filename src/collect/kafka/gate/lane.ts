@@ -400,7 +400,8 @@ export class Lane implements LaneState {
 
   async #confirm({ sender, until, responseMs, deadlineMs: wholeMs }: QueuedRequest): Promise<void> {
     this.#isConfirming = true
-    // In a slow lane, the wait for a request handler can outlast the usual deadline. The ping still needs its time then.
+    // The time left is counted to the stretched deadline. In a slow lane, the wait for a request handler can use up the
+    // usual deadline, which would leave the ping no time.
     const leftMs = Math.min(wholeMs, stretchedDeadlineMs(until, responseMs) - unblockedNow())
     const usualMs = Math.max(this.isThrottled ? unannouncedThrottleMs : 1, leftMs)
     const deadlineMs = responseDeadlineMs(usualMs, this.#setup.probeMs())

@@ -70,9 +70,9 @@ export class CoordinatorPolls {
   }
 
   /**
-   * Reads these coordinators. One that becomes too slow meanwhile moves to the background, once a prompt one has
-   * responded. A prompt one whose report has waited for another is read again, because the records that were written
-   * during the wait would count as lag.
+   * Reads the coordinators that the poll waits for. If a coordinator becomes too slow during its read, the read moves to
+   * the background once a prompt coordinator has responded. A prompt coordinator is read again if its report is over a
+   * second old at the end, because the records that were written since would count as lag.
    */
   async #readAwaited(coordinators: readonly Coordinator[], read: Read): Promise<PendingReports> {
     let hasPromptReport = false

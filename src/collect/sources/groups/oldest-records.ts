@@ -373,13 +373,13 @@ export class OldestRecords {
   }
 
   /**
-   * Whether a header is worth its round trips, for which all commits of the poll have to wait. At a slow leader they
-   * double the poll's time. `responseMs` is the leader's response time.
+   * Whether to fetch the header of a record batch. The poll reports no commit until the headers have arrived, and
+   * fetching them from a slow leader doubles the poll's time. `responseMs` is the leader's response time.
    */
   #isWorthFetching({ row, offset }: HeaderQuery, move: CommitMove, responseMs: number, now: number): boolean {
     if (this.#unreadable.size > 0 && this.#unreadable.has(this.#topicOf(row))) return false
     if (move === 'stalled') return true
-    // Report a new commit first. Its age can follow in the next poll.
+    // Do not hold back a new commit for a slow leader's header. The record's age can follow in the next poll.
     if (move === 'new' && responseMs > maxAwaitedMs) return false
     const span = this.#partitionAt(row).times.spanOf(offset)
     // The group is advancing, so fetch only if the estimated write time is too imprecise. The estimate is good enough

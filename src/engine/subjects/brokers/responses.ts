@@ -30,7 +30,8 @@ export function nextResponseHistory(
   for (const [id, { state }] of brokers) {
     const known = before.get(id) ?? never
     const isBack = state === 'up' && brokersBefore.get(id)?.state === 'down'
-    // A broker without a probe result, as after a pause of the exporter, has only kept its earlier verdict.
+    // A broker without a probe result, as after a pause of the exporter, keeps its earlier verdict. So its `up` does not
+    // count as a response.
     const address = knownBrokers.get(id)?.address
     const isUnprobed = address !== undefined && !targets.has(addressText(address))
     if (state !== 'up' || isUnprobed) next.set(id, known)

@@ -144,7 +144,8 @@ export const isRetired = (id: string, usage: GroupUsage): boolean => usage.succe
  */
 export function isInUse(id: string, usage: GroupUsage, limit: GroupLimit, nowMs: number): boolean {
   if (!usage.isIdle) return true
-  // Each deployment leaves a group with a generated id behind. So such a group counts only once its consumers were seen.
+  // A group with a generated id (it has a `stem`) counts as in use only once its consumers were seen, because each
+  // deployment of its application abandons such a group.
   const mayEstimate = isSelectedBy(limit) && usage.stem === undefined
   const usedAt = usage.usedAt ?? (mayEstimate ? readUntil(usage) : -Infinity)
   if (isRetired(id, usage) || nowMs - usedAt > groupAbandonedAfterMs + limit.maxLagMs) return false

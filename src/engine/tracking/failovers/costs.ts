@@ -131,7 +131,8 @@ export function withCosts(failovers: readonly Failover[], before: Downtime, now:
   const startOf = (some: readonly Failover[]): number => Math.min(...some.map((each) => onPresentClock(each).from))
   const unfinished = records.filter(endsAfter(finalUntil))
   if (unfinished.length === 0) return records
-  // A record of repeated failures begins with the first one, so it shares its time with the failovers in between.
+  // A record of repeated failures begins with the first failure, so it overlaps the failovers between the repeats. Their
+  // costs are computed again too, so that no time is counted twice.
   const mayChange = endsAfter(Math.min(finalUntil, startOf(unfinished)))
   const costs = costsIn(now, { from: startOf(records.filter(mayChange)) - chronicMs, until: Infinity }, records)
   return records.map((record, i) => {

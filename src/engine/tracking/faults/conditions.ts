@@ -138,8 +138,10 @@ function hasBrokerFailedSince(conditions: readonly ConditionState[], stallBegan:
 
 /**
  * Whether a condition cleared only because its partitions got worse. A partition that rejected or stalled writes and
- * then lost its leader is no longer counted by the condition, although it has not recovered. The wait of
- * `under_min_isr` goes on too, or a leader that keeps pausing would prevent the page. Stalls are added up instead.
+ * then lost its leader is no longer counted by the condition, although it has not recovered.
+ *
+ * `under_min_isr` is masked even before it is overdue, because a leader that keeps pausing would otherwise restart the
+ * wait and prevent the page. A stall is masked only once it is overdue, because `withRecurrence` adds up short stalls.
  */
 function isMaskedByLeaderLoss(previous: ConditionState | undefined, { health }: Judgement): boolean {
   if (previous === undefined || health === undefined || rowOf(previous.condition).needsLeader !== true) return false
