@@ -18,6 +18,8 @@ export class Sight {
   stalledUntil = 0
   /** Since when requests may have gone without a response. The values that they bring can then be missing for long. */
   blindSince = Infinity
+  /** The last time at which a fault kept requests from getting a response. */
+  blindUntil = -Infinity
   /**
    * When writes first became slow at a broker that answers its probes promptly. Until the first such write is answered,
    * that broker cannot be distinguished from one with a hung disk.
@@ -59,8 +61,10 @@ export class Sight {
       broker.disk === 'ok' &&
       broker.faults.length === 0
     const { now, brokers, quorumLeader, partitions, watchedSince } = cluster
-    if (brokers.some(({ faults }) => faults.some((fault) => fault.do !== 'slow-requests')))
+    if (brokers.some(({ faults }) => faults.some((fault) => fault.do !== 'slow-requests'))) {
       this.blindSince = Math.min(this.blindSince, now)
+      this.blindUntil = now
+    }
     if (brokers.some(({ faults }) => faults.some(delaysWritesNotProbes))) this.slowWritesFrom ??= now
     for (const { id, hasFreeHandler } of brokers) if (!hasFreeHandler) this.handlersTakenAt.set(id, now)
     const isInSync = partitions.every(({ isr, replicas }) => isr.length === replicas.length)

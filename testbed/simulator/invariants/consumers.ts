@@ -58,7 +58,6 @@ export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<O
     const fact = facts.at(-1)
     if (fact === undefined) continue
     const { name, traffic, limit = { maxLag: 7_200, wait: 300 } } = application.setup
-    if (startedWithWrongClock(truth) && now < watchedSince + 1_000 * (limit.maxLag + notice)) continue
     const answer = answerOn(outputs.exporter, application)
     const sample = { ...fact, answer, isBlind: fact.second <= Math.max(0, fact.troubledAt) + notice }
     const past = pasts.getOrInsert(known, [])
@@ -67,9 +66,10 @@ export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<O
     past.push(sample)
     const delay = (bounds.slowRoundTrips * truth.sight.responseMs()) / 1_000
     const look = { ...sample, application, limit, past, recordEvery: traffic?.every ?? 1, delay, retention }
+    const knowsAges = !startedWithWrongClock(truth) || now >= watchedSince + 1_000 * (limit.maxLag + notice)
     const checks = fact.isHealthy
       ? [leavesAlone, seesRhythm]
-      : [alertsOnLag, namesTheFault, alertsOnLoss, countsSkips, seesSkipAtStart, seesRecovery]
+      : [...(knowsAges ? [alertsOnLag, namesTheFault] : []), alertsOnLoss, countsSkips, seesSkipAtStart, seesRecovery]
     for (const kind of [blamesKafkaRightly, ...checks].flatMap((check) => [...check(look)]))
       yield [kind, `${name} is ${fact.uncommittedAge} s behind. ${historyOf(past)}`]
   }

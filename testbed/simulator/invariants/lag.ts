@@ -43,7 +43,9 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
         const highest = high + (isStalled ? partition.highWatermark - (truths[0]?.offset ?? 0) : 0)
         // A record's time is interpolated between the polls around it. If requests were unanswered for long, and the
         // writes stopped meanwhile, the last records seem to be from the end of that gap.
-        const isFromGap = truths.every((lag) => 1_000 * (second - lag.seconds) >= truth.sight.blindSince)
+        const isFromGap = truths
+          .map((lag) => 1_000 * (second - lag.seconds))
+          .every((writtenAt) => writtenAt >= truth.sight.blindSince && writtenAt <= truth.sight.blindUntil)
         const lowest = unit === 'seconds' && !isClear && heldSeconds <= notice && isFromGap ? 0 : low
         const what = `${groupId} in ${nameOf(partition)}: ${value} ${unit}, and not ${lowest} to ${highest}`
         if (value === undefined) {

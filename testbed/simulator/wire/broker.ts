@@ -27,14 +27,16 @@ export interface Sent {
 interface Open extends Sent {
   readonly respond: (body: Buffer) => void
   /**
-   * Whether this is a Fetch whose connection the exporter has closed. Such a Fetch counts as lost: the exporter never
-   * repeats a Fetch, and so never learns that the handler is free again.
+   * Whether this is a Fetch whose connection the exporter has closed. If it was blocked, it counts as lost: the exporter
+   * never repeats a Fetch, and so never learns that the handler is free again.
    */
   readonly isAbandoned: () => boolean
   /** Undefined until a handler takes the request. */
   takenAt?: number
   /** The request waits for the cluster. */
   waiting?: Waiting
+  /** The request has had to wait for a handler, or a fault has blocked its handler. */
+  wasBlocked?: true
   isAnswered?: true
 }
 
@@ -147,11 +149,12 @@ export class BrokerServer {
   #serve(open: Open): void {
     if (this.port.process() !== 'running') return
     const reply = open.waiting === undefined ? this.#handle(open) : open.waiting.poll()
+    if (reply === undefined && open.waiting === undefined) open.wasBlocked = true
     if (reply === undefined) return
     if (Buffer.isBuffer(reply)) {
       this.#open.delete(open)
       open.isAnswered = true
-      if (open.isAbandoned()) this.lost.push(open)
+      if (open.wasBlocked === true && open.isAbandoned()) this.lost.push(open)
       open.respond(reply)
       return
     }
