@@ -21,7 +21,9 @@ npm run trial -- simulate --file-rates N [--seed S]   # the forecast of open fil
   --share      also counts the safe stops that get a yes, and lists why the others do not
   --trace      prints each change in a story: a seed, a name in fixed-stories.ts, or the story itself; may be repeated
 
-In a trace, "kill 1!" is an act. "a-0 3/32 stalled" is a partition, its leader, its ISR, and the outcome of a write.
+In a trace, what is wrong in Kafka stands left of the "|", and the exporter's status and steps right of it.
+"kill 1!" is an act. "a-0 3/32 stalled" is a partition, its leader, its ISR, and the outcome of a write.
+The act "wait-until-fresh" ends a story as soon as all values are fresh.
 
 Kinds:
 ${Object.entries(kinds)
@@ -71,6 +73,7 @@ async function traceStory(name: string): Promise<number> {
   print(storyText(story))
   const violations = await play(story, { trace: printChanges() })
   for (const { signature, second, detail } of violations) print(`\n${signature}\nAt ${second} s: ${detail}`)
+  if (violations.length === 0) print('The story has ended without a violation.')
   return violations.length
 }
 

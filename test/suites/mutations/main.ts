@@ -3,6 +3,7 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { fromInput, print, wholeNumber } from '../../../testbed/simulator/command-line.ts'
 import type { Judge, Trial } from './judges.ts'
 import { kinds } from './kinds.ts'
 import type { Plant } from './plants.ts'
@@ -10,9 +11,10 @@ import type { Plant } from './plants.ts'
 const usage = `npm run trial -- mutations [unit|simulator] [PART OF A NAME]... [--seed S] [--cpu-seconds N]
 
   --seed         the first seed of each random search (default 1)
-  --cpu-seconds  when a random search gives up (default 1800)`
+  --cpu-seconds  when a random search gives up (default 1800)
 
-const print = (text: string): void => void process.stdout.write(`${text}\n`)
+The plants:
+${kinds.flatMap(({ plants }) => plants.map(({ name }) => `  ${name}`)).join('\n')}`
 
 async function firstFailure(plant: Plant, judges: readonly Judge[], trial: Trial): Promise<string | undefined> {
   for (const judge of judges) {
@@ -22,10 +24,16 @@ async function firstFailure(plant: Plant, judges: readonly Judge[], trial: Trial
   return undefined
 }
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { seed: { type: 'string', default: '1' }, 'cpu-seconds': { type: 'string', default: '1800' } },
-})
+const { values, positionals } = fromInput(() =>
+  parseArgs({
+    allowPositionals: true,
+    options: {
+      seed: { type: 'string', default: '1' },
+      'cpu-seconds': { type: 'string', default: '1800' },
+      help: { type: 'boolean' },
+    },
+  }),
+)
 const suite = (['unit', 'simulator'] as const).find((name) => name === positionals[0])
 const names = positionals.slice(suite === undefined ? 0 : 1)
 const chosen = kinds.flatMap((kind) => {
@@ -34,12 +42,14 @@ const chosen = kinds.flatMap((kind) => {
   return judges.length === 0 ? [] : plants.map((plant) => ({ plant, judges }))
 })
 
-if (chosen.length === 0 || !Object.values(values).every((text) => /^\d+$/.test(text))) {
-  print(usage)
+if (values.help === true) print(usage)
+else if (chosen.length === 0) {
+  process.stderr.write('No plant has such a name. See --help.\n')
   process.exitCode = 2
 } else {
+  const [seed, cpuSeconds] = [wholeNumber('seed', values.seed, 0), wholeNumber('cpu-seconds', values['cpu-seconds'], 0)]
   using copy = mkdtempDisposableSync(join(tmpdir(), 'mutations-'))
-  const trial = { copy: copy.path, seed: Number(values.seed), cpuSeconds: Number(values['cpu-seconds']) }
+  const trial = { copy: copy.path, seed, cpuSeconds }
   let caught = 0
   for (const { plant, judges } of chosen) {
     const failure = await firstFailure(plant, judges, trial)
