@@ -168,6 +168,7 @@ function ifGroupExpired(id: string, usage: GroupUsage, poll: Poll): GroupUsage |
     topics,
     isIdle: true,
     gap: undefined,
+    gapBeforeCommit: undefined,
     lost: 0,
     resets: [],
     skipped: nextSkipped(usage.skipped, [], poll.nowMs),
@@ -180,7 +181,8 @@ function nextUsage(before: GroupUsage, polled: Polled, poll: Poll): GroupUsage {
   const { members = 0 } = group
   const gap = nextGap(before, poll.stalled.has(group.id), nowMs)
   const graceMs = graceMsOf(gap, nowMs)
-  const moved = followTopics(before, polled, graceMs, poll)
+  const gapBeforeCommit = gap ?? untilCommitIsDue(before, nowMs)
+  const moved = followTopics(before, polled, nowMs - (gapBeforeCommit?.since ?? nowMs), poll)
   const { topics, hasAdvanced, intervalMs, skips, hasRewound } = moved
   if (moved.moves.length > 0) poll.moves.push({ group: group.id, from: before.seenAt, topics: moved.moves })
   const rebalances = nextRebalances(before, group, hasAdvanced, nowMs)
@@ -204,6 +206,7 @@ function nextUsage(before: GroupUsage, polled: Polled, poll: Poll): GroupUsage {
     observedSince: before.observedSince,
     seenAt: nowMs,
     gap,
+    gapBeforeCommit,
     createdAt: before.createdAt,
     usedAt: isUsed ? nowMs : before.usedAt,
     advancedAt: hasAdvanced ? committedAt : before.advancedAt,
@@ -244,6 +247,11 @@ function stillSkipped(run: Skipped, before: GroupUsage, { topics, reread }: Grou
 function nextGap({ gap, seenAt }: GroupUsage, isStalled: boolean, nowMs: number): Period | undefined {
   if (isStalled || gap?.lastAt === Infinity) return { since: gap?.since ?? seenAt, lastAt: nowMs }
   return graceMsOf(gap, nowMs) > 0 ? gap : undefined
+}
+
+/** A consumer whose commits failed in a gap may try again only after its usual interval. */
+function untilCommitIsDue({ gapBeforeCommit: gap, intervalMs = 0 }: GroupUsage, nowMs: number): Period | undefined {
+  return gap !== undefined && nowMs - gap.lastAt < intervalMs ? gap : undefined
 }
 
 interface GroupMovement extends Pick<

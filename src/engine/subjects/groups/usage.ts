@@ -36,6 +36,8 @@ export interface GroupUsage {
   readonly seenAt: number
   /** The last period in which Kafka may have refused the group's commits. `lastAt` is Infinity while it lasts. */
   readonly gap?: Period | undefined
+  /** Like `gap`, but kept until the group's next commit is due. Until then, a pause does not prove a loss of records. */
+  readonly gapBeforeCommit?: Period | undefined
   /** When the group first appeared. undefined if it already existed at the first poll. */
   readonly createdAt?: number | undefined
   readonly usedAt?: number | undefined

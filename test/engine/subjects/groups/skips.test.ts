@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { sumOfSkips } from '../../../../src/engine/subjects/groups/skips.ts'
+import { Story } from './story.ts'
 
 const afterExpiry = (...expired: { partition: number; offset: number }[]) => ({
   topic: 'orders',
@@ -19,4 +20,14 @@ it('keeps the first offset of a partition whose offsets expired twice, so that o
       { partition: 1, offset: 50 },
     ],
   })
+})
+
+it('waits for the next commit after a gap before it calls purged records lost', () => {
+  const story = new Story().set({ reads: 0 })
+  for (let commit = 0; commit < 8; commit++) story.run(45).set({ reads: Infinity }).run(15).set({ reads: 0 })
+  story.run(30)
+  story.set({ start: story.partitions[0]?.end ?? 0 })
+  story.with({ hidden: true }).run(150).with({ hidden: false })
+  expect(story.run(45).loss).toBeUndefined()
+  expect(story.run(45).loss).toMatchObject({ kind: 'records_skipped' })
 })
