@@ -195,7 +195,11 @@ function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): It
   // The exporter may see a server failure before it has to, so the listed faults count as seen too.
   const seen = faults.filter((each) => isEvidentIn(period, each) || listed.some((claim) => names(claim, each)))
   for (const fault of faults.filter((each) => isEvidentIn(period, each) && !lacksWitness(truth, each))) {
-    if (seen.some((other) => continuesLoss(fault, other) || hidesBehindDisk(fault, other, period))) continue
+    // Once an end of a broken link has gone down, that explains the missing replication too.
+    const isLossOfEnd = (other: Injection): boolean =>
+      isLoss(other) && other.from > fault.from && other.servers.some((server) => fault.servers.includes(server))
+    const alone = { ...period, until: Math.min(period.until, ...faults.filter(isLossOfEnd).map(({ from }) => from)) }
+    if (seen.some((other) => continuesLoss(fault, other) || hidesBehindDisk(fault, other, alone))) continue
     // A stop is no fault, and neither is the kill that repairs a listed one. The server's own episode is enough.
     const mayBeWork = fault.type.endsWith('stop') || (fault.type === 'kill' && listed.some((c) => isAbout(c, fault)))
     const claims = (mayBeWork ? [...listed, ...episodes] : listed).filter((claim) => names(claim, fault))
