@@ -67,7 +67,10 @@ export function undoes({ offsets: later = [] }: ChangeItem, { offsets: earlier =
   )
 }
 
-/** Partition number -> its committed offset. It reads no whole commit history, because a topic may have 10,000 partitions. */
+/**
+ * Partition number -> its committed offset. Only those two fields of each commit history are read, because a topic may
+ * have 10,000 partitions.
+ */
 function offsetsIn({ pasts, firstRow, endRow }: CommitHistoryRows): ReadonlyMap<number, number> {
   const offsets = new Map<number, number>()
   for (let row = firstRow; row < endRow; row++) offsets.set(partitionAt(pasts, row), pasts.offsets[row] ?? Number.NaN)

@@ -249,7 +249,10 @@ function nextGap({ gap, seenAt }: GroupUsage, isStalled: boolean, nowMs: number)
   return graceMsOf(gap, nowMs) > 0 ? gap : undefined
 }
 
-/** A consumer whose commits failed in a gap may try again only after its usual interval. */
+/**
+ * The group's last gap, until one commit interval after its end. A consumer whose commits failed in the gap may retry
+ * only that late, so its pause proves no loss of records before then.
+ */
 function untilCommitIsDue({ gapBeforeCommit: gap, intervalMs = 0 }: GroupUsage, nowMs: number): Period | undefined {
   return gap !== undefined && nowMs - gap.lastAt < intervalMs ? gap : undefined
 }

@@ -30,7 +30,10 @@ const throttleKeys: ReadonlySet<string> = new Set([
   ...Object.values(throttleRateKeys),
 ])
 
-/** The cordon of a whole broker has its own kind of change. That of single directories shows only in this config. */
+/**
+ * Whether a config change cordons or uncordons a whole broker, which is recorded as its own kind of change. The cordon
+ * of single directories is recorded as a config change.
+ */
 const isWholeCordon = (key: string, values: readonly (string | undefined)[]): boolean =>
   key === 'cordoned.log.dirs' && values.every((value = '') => value === '' || value === '*')
 
