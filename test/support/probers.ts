@@ -16,6 +16,8 @@ export class TestProber {
   changes = 0
   triggers = 0
   alerts = 0
+  /** A second step of each probe, like the wait for the identity request. */
+  laterStep: () => Promise<unknown> = () => Promise.resolve()
   readonly failures: Failure[] = []
   readonly prober: Prober<BrokerView>
 
@@ -23,7 +25,11 @@ export class TestProber {
     this.prober = new Prober(address, {
       clock: () => ({ mono: this.now, wall: this.now }),
       connection,
-      probe: readBrokerView,
+      probe: async (probed, withinMs) => {
+        const view = await readBrokerView(probed, withinMs)
+        if (view.ok) await this.laterStep()
+        return view
+      },
       same: sameView,
       deadlineMs,
       changed: () => this.changes++,

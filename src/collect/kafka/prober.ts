@@ -108,6 +108,8 @@ export class Prober<V> {
    */
   #wasDown = false
   #probing: Promise<void> | undefined
+  /** Ends the probe that is running on the existing connection, with this result. */
+  #endProbe: ((result: Result<V>) => void) | undefined
   #lastConnectAt = -Infinity
   #returnedAt: number | undefined
   #hasChanged = false
@@ -181,10 +183,14 @@ export class Prober<V> {
 
   /**
    * Probes over the existing connection. A failure there does not prove that the broker is down, so a new connection is
-   * tried next.
+   * tried next. The probe ends as soon as the connection closes, even while a later step of it waits in the broker's
+   * gate, because the earlier step's response would otherwise show a broker as up after its exit.
    */
   async #probeExistingConnection(connection: Connection): Promise<void> {
-    const result = await this.#attempt(connection, () => this.#sendProbe(connection))
+    const ended = Promise.withResolvers<Result<V>>()
+    this.#endProbe = ended.resolve
+    const result = await this.#attempt(connection, () => Promise.race([this.#sendProbe(connection), ended.promise]))
+    this.#endProbe = undefined
     if (this.#closed) return
     if (result.ok) {
       this.#markUp(result.value)
@@ -305,7 +311,7 @@ export class Prober<V> {
     const openedAt = this.#setup.clock().mono
     return {
       sent: this.#setup.sent,
-      closed: () => this.#closedByPeer(openedAt),
+      closed: (failure) => this.#closedByPeer(openedAt, failure),
       securedLate: () => this.#markGreetingLate(),
     }
   }
@@ -394,7 +400,8 @@ export class Prober<V> {
     }
   }
 
-  #closedByPeer(openedAt: number): void {
+  #closedByPeer(openedAt: number, failure: Failure): void {
+    if (this.#connection?.closed === true) this.#endProbe?.({ ok: false, failure })
     if ([...this.#overdue.keys()].some(({ closed }) => closed)) {
       this.#closeOverdue()
       this.#wasReset = true

@@ -160,6 +160,24 @@ describe('a connection that closes', () => {
   })
 })
 
+describe('a probe that has had a response, and waits in a later step', () => {
+  it.each([
+    { event: 'kill', verdict: 'refused', failures: ['refused'] },
+    { event: 'resetAll', verdict: 'up', failures: [] },
+  ] as const)('ends as $verdict after $event', async ({ event, verdict, failures }) => {
+    const broker = await startBroker()
+    const watched = new TestProber(broker.address)
+    await watched.probed()
+    watched.laterStep = () => {
+      watched.laterStep = () => Promise.resolve()
+      broker[event]()
+      return new Promise(() => undefined)
+    }
+    expect(await watched.probed()).toBe(verdict)
+    expect(watched.failures.map(({ reason }) => reason)).toEqual(failures)
+  })
+})
+
 describe('a closed prober', () => {
   it.each([
     ['during the handshake', 'ApiVersions'],
