@@ -136,10 +136,18 @@ export function* allFiguresAgree({ truth, outputs: { exporter, status } }: Momen
     const reported = sum(
       incidents.flatMap(({ topics }) => topics.flatMap((t) => (t.topic === topic ? t.unwritableMs : []))),
     )
-    const unlistedMs = briefOutagesMs(truth, topic) + (mayBeOpening ? maxUnlistedMs : 0)
+    const unlistedMs = briefOutagesMs(truth, topic) + afterGapsMs(incidents) + (mayBeOpening ? maxUnlistedMs : 0)
     if (reported > unwritableMs + sameMs || reported < unwritableMs - unlistedMs - sameMs)
       yield ['availability and the incidents differ', `${topic}: ${seconds(unwritableMs)} and ${seconds(reported)}`]
   }
+}
+
+/**
+ * The most that availability can count right after the gaps in which incidents ended. The first verdicts after a gap may
+ * be left over from before it, so an incident ignores them. They are a pause that is too short for an incident.
+ */
+function afterGapsMs(incidents: readonly Incident[]): number {
+  return incidents.filter(({ until, gaps }) => gaps.some(({ from }) => from === until)).length * bounds.togetherMs
 }
 
 /** The most that availability can count for the outages that may be too brief for an incident. */
