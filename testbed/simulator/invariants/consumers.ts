@@ -114,6 +114,10 @@ function* leavesAlone(look: Look): Iterable<string> {
 function* seesRhythm({ application, second, condition, answer, troubledAt, recordEvery }: Look): Iterable<string> {
   if (recordEvery > 1 || condition !== 'working' || application.unassignedTopic !== undefined) return
   if (second - Math.max(application.actedAt / 1_000, troubledAt) < 2 * (application.setup.commitEvery + poll)) return
+  // From outside, a consumer that assigns its partitions itself shows only by its progress. After 15 minutes without
+  // records, it looks like one that has left.
+  const quietFor = application.isTrafficPaused ? second - application.actedAt / 1_000 : 0
+  if (answer.diagnosis === 'no_consumers' && application.setup.type === 'assign' && quietFor >= 15 * 60) return
   if (!['keeping_up', 'periodic', 'unknown'].includes(answer.diagnosis)) yield `healthy: is ${answer.diagnosis}`
 }
 
