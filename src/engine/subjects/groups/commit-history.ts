@@ -23,6 +23,8 @@ export class CommitHistory {
    * come at any time within the gap.
    */
   pollGapMs = 0
+  /** The part of `waitedMs` in which no leader of the partition responded, so that the consumer may have had to wait. */
+  offlineMs = 0
   /** The age of the first record after the commit, even if Kafka has deleted it since. 0: there is none. */
   ageMs = Number.NaN
   /** How long records usually wait for a commit. Known from the first commit on. */
@@ -156,6 +158,7 @@ const cell = {
   pollGapMs: 11,
   dueAgeMs: 12,
   sinceBacklogMs: 13,
+  offlineMs: 14,
 } as const
 const flag = {
   isDated: 1,
@@ -229,6 +232,9 @@ export function readCommitHistory(
   commitHistory.sinceFailoverMs = cells[at + cell.sinceFailoverMs] ?? Number.NaN
   commitHistory.dueAgeMs = cells[at + cell.dueAgeMs] ?? Number.NaN
   commitHistory.sinceBacklogMs = cells[at + cell.sinceBacklogMs] ?? Number.NaN
+  // An older state file lacks this cell, and gives NaN.
+  const offlineMs = cells[at + cell.offlineMs] ?? 0
+  commitHistory.offlineMs = Number.isNaN(offlineMs) ? 0 : offlineMs
   commitHistory.isPeriodic = (flags & flag.isPeriodic) !== 0
   commitHistory.isDated = (flags & flag.isDated) !== 0
   commitHistory.wasLate = (flags & flag.wasLate) !== 0
@@ -256,6 +262,7 @@ export function writeCommitHistory({ cells }: CommitHistories, row: number, comm
   cells[at + cell.sinceFailoverMs] = commitHistory.sinceFailoverMs
   cells[at + cell.dueAgeMs] = commitHistory.dueAgeMs
   cells[at + cell.sinceBacklogMs] = commitHistory.sinceBacklogMs
+  cells[at + cell.offlineMs] = commitHistory.offlineMs
   cells[at + cell.flags] =
     (commitHistory.isPeriodic ? flag.isPeriodic : 0) |
     (commitHistory.isDated ? flag.isDated : 0) |

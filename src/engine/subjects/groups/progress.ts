@@ -137,6 +137,9 @@ export function nextProgress(
   date(progress, rules, reading, facts)
   if (!Number.isNaN(lag)) next.mayBeAborted = isUncertain && mayHaveReadAll(next, lag)
   if (next.mayBeAborted) progress.correctedWrittenAt = Number.NaN
+  // An outage lasts until the poll that shows a leader again. A gap in the polls counts as one poll interval of it.
+  if (leader < 0 || next.leader < 0) next.offlineMs += Math.min(facts.elapsedMs, pollMs)
+  next.offlineMs = Math.min(next.offlineMs, next.waitedMs)
 
   // Compare the age with the retention only at the first poll that shows the deletion, because the age keeps growing
   // afterwards.

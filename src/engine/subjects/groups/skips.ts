@@ -134,7 +134,9 @@ function hasStopped(
     commitHistory.unmovedMs >= 0.9 * Math.max(pollMs, commitHistory.intervalMs)
       ? Math.min(commitHistory.pollGapMs, commitHistory.ageMs - commitHistory.waitedMs || 0)
       : 0
-  return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unobservedMs - graceMs)
+  // The consumer could not advance while Kafka refused its commits or the partition was offline. The two often coincide.
+  const excusedMs = Math.max(graceMs, commitHistory.offlineMs)
+  return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unobservedMs - excusedMs)
 }
 
 /**

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { sumOfSkips } from '../../../../src/engine/subjects/groups/skips.ts'
 import { Story } from './story.ts'
 
@@ -30,4 +30,40 @@ it('waits for the next commit after a gap before it calls purged records lost', 
   story.with({ hidden: true }).run(150).with({ hidden: false })
   expect(story.run(45).loss).toBeUndefined()
   expect(story.run(45).loss).toMatchObject({ kind: 'records_skipped' })
+})
+
+describe('records that are purged after their partition was offline', () => {
+  /** The first partition is offline for 90 s, and is purged as soon as it is back. */
+  function afterOutage(story = new Story().run(120)): Story {
+    story.set({ reads: 0, isOffline: true }, 0).run(90)
+    return story.set({ isOffline: false, start: story.partitions[0]?.end ?? 0 }, 0).run(15)
+  }
+
+  it('are not lost if the consumer commits in time', () => {
+    const story = afterOutage()
+    expect(story.loss).toBeUndefined()
+    expect(story.run(15).loss).toBeUndefined()
+    expect(story.resume().run(30).loss).toBeUndefined()
+  })
+
+  it('are lost once the commit is late without the outage', () => {
+    expect(afterOutage().run(45).loss).toMatchObject({ kind: 'records_skipped' })
+  })
+
+  it('are lost at once if the consumer had stopped before the outage', () => {
+    const story = new Story().run(120).set({ reads: 0 }, 0).run(60)
+    expect(afterOutage(story).loss).toMatchObject({ kind: 'records_skipped' })
+  })
+
+  it('are lost at once if the consumer has stopped after its recovery', () => {
+    const story = afterOutage().resume().run(60).set({ reads: 0 }, 0).run(60)
+    story.set({ start: story.partitions[0]?.end ?? 0 }, 0)
+    expect(story.run(15).loss).toMatchObject({ kind: 'records_skipped' })
+  })
+
+  it('do not delay the report of a loss in another partition', () => {
+    const story = new Story().run(120).set({ reads: 0 }).set({ isOffline: true }, 0).run(60)
+    story.set({ start: story.partitions[1]?.end ?? 0 }, 1)
+    expect(story.run(15).loss).toMatchObject({ kind: 'records_skipped' })
+  })
 })

@@ -14,6 +14,8 @@ export const partition = (topic = 'orders', committed = 10_000) => ({
   end: 10_000,
   committed,
   reads: Infinity,
+  /** No leader reports the partition's offsets. */
+  isOffline: false,
 })
 
 export class Story {
@@ -128,6 +130,7 @@ export class Story {
       (row) => this.exists && !this.hidden && (!Number.isNaN(row.committed) || isAssigned(row)),
     )
     const column = (value: (row: (typeof rows)[number]) => number, of = rows) => Float64Array.from(of, value)
+    const fromLeader = (value: Parameters<typeof column>[0]) => column((row) => (row.isOffline ? NaN : value(row)))
     const knownIds = this.exists ? [id] : []
     const ids = this.hidden ? [] : knownIds
     const commits = {
@@ -138,17 +141,17 @@ export class Story {
         partitionOf: Int32Array.from(rows, (row) => partitions.indexOf(row)),
       },
       committed: column(({ committed }) => committed),
-      end: column(({ end }) => end),
+      end: fromLeader(({ end }) => end),
       start: column(({ start }) => start),
-      lag: column(({ end, committed }) => end - committed),
-      lost: column(({ start, committed }) => Math.max(0, start - committed)),
-      writtenAt: column((row) =>
+      lag: fromLeader(({ end, committed }) => end - committed),
+      lost: fromLeader(({ start, committed }) => Math.max(0, start - committed)),
+      writtenAt: fromLeader((row) =>
         row.end === row.committed
           ? NaN
           : mono - 1_000 * this.ageOf(partitions.indexOf(row), Math.max(row.start, row.committed)),
       ),
       awaitsFetch: new Set(this.awaitsFetch ? rows.keys() : []),
-      answeredBy: new Int32Array(rows.length),
+      answeredBy: Int32Array.from(rows, ({ isOffline }) => (isOffline ? -1 : 0)),
     }
     const offsets = {
       layout,
