@@ -33,6 +33,8 @@ export class Application {
   skipped = 0
   /** How many records it skipped by starting after its offsets had expired. Undefined without such a start. */
   skippedAtStart: number | undefined
+  /** When an operator set offsets that had expired to the log end. */
+  resetAfterExpiryAt: number | undefined
   isTrafficPaused = false
   actedAt = 0
   readonly #cluster: Cluster
@@ -153,6 +155,7 @@ export class Application {
   #resetOffsets(toEarliest: boolean): void {
     this.isHealthy &&= !toEarliest
     for (const partition of this.partitions) {
+      if (!toEarliest && !this.group.commits.has(partition)) this.resetAfterExpiryAt = this.#cluster.now
       const offset = toEarliest ? partition.log.start : partition.highWatermark
       this.group.commits.set(partition, { offset, stored: offset, at: this.#cluster.now })
       this.#positions.set(partition, offset)

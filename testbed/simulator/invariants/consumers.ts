@@ -223,10 +223,23 @@ function* countsSkips({ past, answer, isBlind }: Look): Iterable<string> {
  * Whether the consumer may have skipped records at its start. From outside, one that reads the whole log again before a
  * poll sees its commit looks as if it had started at the log end.
  */
-function mayHaveSkippedAtStart({ skippedAtStart, past }: Look): boolean {
+function mayHaveSkippedAtStart(look: Look): boolean {
+  const { skippedAtStart, past } = look
+  if (isResetLikeStart(look)) return true
   if (skippedAtStart === undefined || skippedAtStart > 0) return skippedAtStart !== undefined
   const resumed = past.filter((each) => each.skippedAtStart !== undefined && each.hasCommits)
   return resumed.some((each, i) => (each.isBlind || i <= (1_000 * poll) / sampleEveryMs) && each.commitAge <= 60 + poll)
+}
+
+/**
+ * Whether an operator's reset of expired offsets looks like a start at the log end. From outside, the two differ only
+ * if a poll finds the new offsets before the members join, and a consumer that assigns its partitions never joins.
+ */
+function isResetLikeStart({ application: { resetAfterExpiryAt, setup }, past }: Look): boolean {
+  if (resetAfterExpiryAt === undefined) return false
+  const wasSeenEmpty = ({ second, condition, isBlind }: Sample): boolean =>
+    second >= resetAfterExpiryAt / 1_000 + notice && condition === 'crashed' && !isBlind
+  return setup.type === 'assign' || !past.some(wasSeenEmpty)
 }
 
 /** Checks that a start at the log end, after the offsets have expired, is not reported as a recovery. */
