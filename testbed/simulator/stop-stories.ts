@@ -21,8 +21,21 @@ export const leavingStory = (mode: Story['setup']['mode']): Story => ({
   ],
 })
 
+/** Broker 3 is down and the quorum is lost when the disk fails that has the only in-sync replica of orders-1. */
+export const refusingLeaderStory = (mode: Story['setup']['mode']): Story => ({
+  setup: { mode, brokers: 3, topics: orders('32 23 12', 2), combined: true },
+  acts: [
+    { after: 5, do: 'kill', broker: 3 },
+    { after: 20, do: 'kill-voter', voter: 1 },
+    { after: 7, do: 'fail-disk', broker: 2 },
+    { after: 25, do: 'wait' },
+  ],
+})
+
 export const stopStories: Readonly<Record<string, Story>> = {
   'broker-leaves-for-good': leavingStory('elr'),
+  /** Without a quorum the metadata could not show the failed disk, so the leader still counted as a complete copy. */
+  'disk-of-the-last-leader-fails-without-a-quorum': refusingLeaderStory('elr'),
   /** The kill counts as a clean stop, because a cluster's only broker has no handover that could be missing. */
   'only-broker-is-killed-during-its-turn': {
     setup: { mode: 'kraft', brokers: 1, topics: orders('1', 1) },

@@ -60,7 +60,7 @@ import {
 } from '../../engine/questions/what-if/objections.ts'
 import { areOthersReplicating } from './replicating.ts'
 import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
-import { lastRunningCopy } from '../../engine/questions/what-if/running-copies.ts'
+import { lastRunningCopy, onlyCopyBesideRefusingLeader } from '../../engine/questions/what-if/running-copies.ts'
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
@@ -499,7 +499,9 @@ function keepsCopies(question: Case): PremiseResult | undefined {
   const { situation, stop, running, effects } = question
   const objections = effects.partitions.filter(({ cause }) => onlyCopyCauses.includes(cause))
   if (objections.length > 0) return { objections }
-  const lastCopy = lastRunningCopy(situation, running, question.held.brokers)
+  const down = [...stop.brokers.difference(running)]
+  const lastCopy =
+    lastRunningCopy(situation, running, question.held.brokers) ?? onlyCopyBesideRefusingLeader(situation, down)
   if (lastCopy !== undefined) return fails(lastCopy)
   if (running.size > 0) {
     // If this premise cannot be confirmed, leave it out. The premise `metadata` or `replicas` already reports why.

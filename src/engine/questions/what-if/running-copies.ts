@@ -7,7 +7,10 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import { noLeader, type ReplicaEnds } from '../../../model/facts/topology.ts'
 import { needsReplicas } from '../../subjects/partitions/table.ts'
 import type { GateSituation, Objection } from './objections.ts'
-import { reliability, type Replicas } from '../../subjects/redundancy/replicas.ts'
+import { health as states } from '../../subjects/partitions/health.ts'
+import { countAtLevel, reliability, type Replicas } from '../../subjects/redundancy/replicas.ts'
+import { runningLeaders } from './pending-failover.ts'
+import { mayBeComplete } from './without.ts'
 
 /** A set of brokers, and the partitions whose only running complete copies may be on these brokers. */
 interface Holders {
@@ -38,6 +41,34 @@ export function lastRunningCopy(
   if (largest === undefined) return undefined
   const { brokers, first, count } = largest
   return { cause: 'last_running_copy', brokers, partitions: { first, count } }
+}
+
+/**
+ * Objects if one of the brokers `down` may have a complete copy of a partition whose only ready replica is a leader that
+ * does not serve it. That leader's disk may have failed, which the metadata cannot show while there is no controller.
+ */
+export function onlyCopyBesideRefusingLeader(situation: GateSituation, down: readonly number[]): Objection | undefined {
+  const { replicas, health } = situation.judgement
+  const refusing = down.length === 0 ? [] : runningLeaders(situation).refusing
+  if (replicas === undefined || health === undefined || refusing.length === 0) return undefined
+  const { table } = replicas
+  const holdersAt = (row: number): readonly number[] =>
+    down.filter((id) => listHas(table.replicas, row, id) && mayBeComplete(replicas, row, id))
+  const rows = [...table.leader.keys()].filter(
+    (row) =>
+      health.state[row] === states.unreachableLeader &&
+      refusing.includes(table.leader[row] ?? noLeader) &&
+      needsReplicas(table, row) &&
+      countAtLevel(replicas, row, reliability.ready) <= 1 &&
+      holdersAt(row).length > 0,
+  )
+  const [first] = rows
+  if (first === undefined) return undefined
+  return {
+    cause: 'only_copy',
+    brokers: [...new Set(rows.flatMap(holdersAt))],
+    partitions: { first, count: rows.length },
+  }
 }
 
 const holdersOf = memoize(

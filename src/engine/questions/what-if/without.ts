@@ -424,7 +424,7 @@ function isUnresponsiveMember(
  * Whether Kafka may treat this replica as having every record: it is in the last ISR, or is an eligible leader replica
  * (KIP-966).
  */
-function mayBeComplete({ table: partitions }: Replicas, row: number, id: number): boolean {
+export function mayBeComplete({ table: partitions }: Replicas, row: number, id: number): boolean {
   const { layout, memory, elr } = partitions
   const topic = layout.topics[layout.topicOf[row] ?? -1]?.name ?? ''
   const reported = elr?.partitions.get(topic)?.get(layout.partition[row] ?? -1)
