@@ -167,14 +167,26 @@ const continuesLoss = (fault: Injection, earlier: Injection): boolean =>
   earlier.servers.some((server) => fault.servers.includes(server))
 
 /**
+ * Whether the fault shows only as a broken link of one of the brokers `ends`. So does the hung disk of a broker that
+ * follows no other leader.
+ */
+function looksLikeLinkOf({ cluster }: Truth, { type, servers }: Injection, ends: readonly string[]): boolean {
+  if (type === 'network') return ends.some((end) => servers.includes(end))
+  const isIn = (names: readonly string[]) => (id: number) => names.includes(`broker ${id}`)
+  const followed = cluster.partitions.filter(
+    ({ replicas, leader }) => replicas.some(isIn(servers)) && !isIn(servers)(leader),
+  )
+  return type === 'hung disk' && followed.every(({ leader }) => isIn(ends)(leader))
+}
+
+/**
  * Whether a failed disk may still account for this fault's symptoms. The disk also stalls the replication of its broker,
  * so a broken link is a second fault only once it has outlasted that stall, which may last until the disk's failure shows.
  */
-const hidesBehindDisk = (fault: Injection, other: Injection, period: Period): boolean =>
-  fault.type === 'network' &&
+const hidesBehindDisk = (truth: Truth, fault: Injection, other: Injection, period: Period): boolean =>
   other.type === 'failed disk' &&
   other.from < fault.until &&
-  other.servers.some((server) => fault.servers.includes(server)) &&
+  looksLikeLinkOf(truth, fault, other.servers) &&
   Math.min(fault.until, period.until) <= Math.min(other.shownBy, other.from + bounds.diskPollMs) + bounds.resumeMs
 
 /**
@@ -199,7 +211,7 @@ function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): It
     const isLossOfEnd = (other: Injection): boolean =>
       isLoss(other) && other.from > fault.from && other.servers.some((server) => fault.servers.includes(server))
     const alone = { ...period, until: Math.min(period.until, ...faults.filter(isLossOfEnd).map(({ from }) => from)) }
-    if (seen.some((other) => continuesLoss(fault, other) || hidesBehindDisk(fault, other, alone))) continue
+    if (seen.some((other) => continuesLoss(fault, other) || hidesBehindDisk(truth, fault, other, alone))) continue
     // A stop is no fault, and neither is the kill that repairs a listed one. The server's own episode is enough.
     const mayBeWork = fault.type.endsWith('stop') || (fault.type === 'kill' && listed.some((c) => isAbout(c, fault)))
     const claims = (mayBeWork ? [...listed, ...episodes] : listed).filter((claim) => names(claim, fault))

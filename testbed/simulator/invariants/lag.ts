@@ -21,6 +21,7 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
   if (truth.applications.length === 0 || truth.cluster.now % sampleEveryMs !== 0) return
   const series = outputs.exporter.seriesOf(Object.values(families))
   const blurSeconds = truth.sight.isImpaired ? truth.sight.maxAgeMs() / 1_000 : 0
+  const { blindSince, blindUntil } = truth.sight
   for (const { application, facts } of truth.applications) {
     const fact = facts.at(-1)
     if (fact === undefined) continue
@@ -39,14 +40,20 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
         const gapSeconds = unit === 'seconds' && second > troubledAt ? troubledSeconds : 0
         const [low, high] = rangeOf(truths, unit, application, isClear ? 0 : blurSeconds + gapSeconds)
         // While a group cannot commit, its lag is counted from the last commit that was read. It may have committed since.
-        const isStalled = unit === 'records' && second <= stalledAt + notice
+        // Such a lag stays for as long as it is held.
+        const isStalled = unit === 'records' && second - heldSeconds <= stalledAt + notice
         const highest = high + (isStalled ? partition.highWatermark - (truths[0]?.offset ?? 0) : 0)
         // A record's time is interpolated between the polls around it. If requests were unanswered for long, and the
         // writes stopped meanwhile, the last records seem to be from the end of that gap.
         const isFromGap = truths
           .map((lag) => 1_000 * (second - lag.seconds))
-          .every((writtenAt) => writtenAt >= truth.sight.blindSince && writtenAt <= truth.sight.blindUntil)
-        const lowest = unit === 'seconds' && !isClear && heldSeconds <= notice && isFromGap ? 0 : low
+          .every((writtenAt) => writtenAt >= blindSince && writtenAt <= blindUntil)
+        // A process that starts during such a fault has no earlier high watermark. Its first lower bound is 0, so the
+        // middle of its bounds may be half of the lag.
+        const hasStartedBlind = truth.cluster.watchedSince >= blindSince && truth.cluster.watchedSince <= blindUntil
+        const isHalved = unit === 'records' && !isClear && hasStartedBlind
+        const least = isHalved ? Math.min(low, ...truths.map(({ records }) => records / 2)) : low
+        const lowest = unit === 'seconds' && !isClear && heldSeconds <= notice && isFromGap ? 0 : least
         const what = `${groupId} in ${nameOf(partition)}: ${value} ${unit}, and not ${lowest} to ${highest}`
         if (value === undefined) {
           if (isClear && unit === 'records' && truths.length === recent.length) yield ['a lag is missing', what]

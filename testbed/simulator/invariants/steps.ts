@@ -43,11 +43,17 @@ export function* stepsCanBeCarriedOut({ truth: { cluster, neverListed }, outputs
           yield ['start for a voter that is running', text]
         continue
       }
-      const { id, process, disk, hasFreeHandler, hiddenSince, hiddenBy } = brokerOf(cluster, voterNumberOf(target))
+      const { id, process, disk, hasFreeHandler, hiddenSince, hiddenBy, session } = brokerOf(
+        cluster,
+        voterNumberOf(target),
+      )
       const link = hiddenSince === undefined ? undefined : hiddenBy
       if (action === 'start' && looksExited(link)) continue
       // docs/runbooks.md: `resume` is also for a process that is "stuck in garbage collection or disk I/O".
       if (action === 'resume' && (disk === 'hung' || !hasFreeHandler || link === 'hung') && process !== 'down') continue
+      // The exit of a broker that the exporter cannot reach shows only when its session expires.
+      if (action === 'kill' && process === 'down' && link !== undefined && !looksExited(link) && session !== undefined)
+        continue
       // No probe can be matched to such a broker, and the step adds what to do if its process still runs.
       if (action === 'start' && process === 'paused' && neverListed.has(id)) continue
       if (needs[action]?.includes(process) === false) yield [`${action} for a ${kind} that is ${process}`, text]
