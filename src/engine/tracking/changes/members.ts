@@ -1,4 +1,5 @@
 /** Finds the brokers and voters that have joined or left the cluster. One that is only down has not left. */
+import { maxResponseMs } from '../../../model/facts/response-times.ts'
 import type { Ensemble, Membership } from '../../../model/facts/zookeeper.ts'
 import type { View } from '../../../model/view.ts'
 import type { History } from '../../history.ts'
@@ -21,9 +22,9 @@ export interface BrokerBaseline {
 
 /**
  * For how long a broker must be neither listed nor fenced to count as unregistered. The two lists come from different
- * polls, so a broker that stops or returns is briefly on neither.
+ * polls, so a broker that stops or returns is briefly on neither. The fenced brokers may also come from a slow broker.
  */
-const unregisteredAfterMs = 15_000
+const unregisteredAfterMs = 15_000 + maxResponseMs
 
 /** Call once for each new topology. `now` is in `mono` ms. */
 export function compareBrokers(

@@ -89,7 +89,13 @@ describe('brokers', () => {
   it('distinguishes a fenced broker from an unregistered one', () => {
     const watch = withFenced(withFenced(withFenced(new Watch(), four, []), a, [4]), a, undefined)
     expect(watch.texts).toEqual([])
-    expect(withFenced(watch, a, []).texts).toEqual(['Broker 4 was unregistered'])
+    for (let i = 0; i < 3; i++) withFenced(watch, a, [])
+    expect(watch.texts).toEqual(['Broker 4 was unregistered'])
+  })
+
+  it("waits for a slow broker's list of fenced brokers", () => {
+    const watch = withFenced(withFenced(withFenced(new Watch(), four, []), a, []), a, [4])
+    expect(watch.texts).toEqual([])
   })
 
   it('takes a broker that was fenced at the start as known, and one that registers later as new', () => {
