@@ -29,6 +29,7 @@ export class Checker {
   /** Since when each objection of an invariant with a grace period has lasted. */
   readonly #suspected = new Map<Invariant, ReadonlyMap<string, number>>()
   #digest = ''
+  #checkedAt = 0
   #earlier: Moment['earlier']
 
   constructor({ truth, servers }: World) {
@@ -39,6 +40,7 @@ export class Checker {
   check(exporter: Exporter, plan?: RestartPlan): void {
     const truth = this.#truth
     const { now } = truth.cluster
+    this.#skipStall(now)
     const outputs = new Outputs(exporter, plan)
     this.status = outputs.status
     const digest = `${outputs.digest} ${now < truth.unnoticedUntil} ${isOutageOver(truth)}`
@@ -67,6 +69,15 @@ export class Checker {
     for (const objection of stopIsSafe(this.#truth, question, answer, 'turn')) this.record(1, objection)
     if (question.isForGood === true)
       for (const objection of leavingIsSafe(this.#truth.cluster, question, answer)) this.record(1, objection)
+  }
+
+  /** Leaves a stall of the exporter out of the grace periods, because a stalled process can correct nothing. */
+  #skipStall(now: number): void {
+    const stalledMs = now - this.#checkedAt - stepMs
+    this.#checkedAt = now
+    if (stalledMs <= 0) return
+    for (const [invariant, kinds] of this.#suspected)
+      this.#suspected.set(invariant, new Map(Array.from(kinds, ([kind, since]) => [kind, since + stalledMs])))
   }
 
   #apply(invariant: Invariant, moment: Moment): void {

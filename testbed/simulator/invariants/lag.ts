@@ -37,7 +37,8 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
       for (const unit of ['records', 'seconds'] as const) {
         const value = series.get(families[unit] + labels)
         // From outside, the first record after a gap may have been written at any time in that gap.
-        const gapSeconds = unit === 'seconds' && second > troubledAt ? troubledSeconds : 0
+        const hasResumed = partition.write === 'ok' && truth.chronicle.failures.some((f) => f.partition === partition)
+        const gapSeconds = unit === 'seconds' && (second > troubledAt || hasResumed) ? troubledSeconds : 0
         const [low, high] = rangeOf(truths, unit, application, isClear ? 0 : blurSeconds + gapSeconds)
         // While a group cannot commit, its lag is counted from the last commit that was read. It may have committed since.
         // Such a lag stays for as long as it is held.
