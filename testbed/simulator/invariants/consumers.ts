@@ -22,6 +22,8 @@ interface Look extends Sample {
   readonly limit: Limit
   /** The samples so far, with this one. */
   readonly past: readonly Sample[]
+  /** The truth of each second so far. */
+  readonly facts: readonly Fact[]
   /** The seconds between two records of a partition. */
   readonly recordEvery: number
   /** The seconds by which a slow broker may delay a reading. */
@@ -65,7 +67,7 @@ export function* consumersAreJudgedRight({ truth, outputs }: Moment): Iterable<O
     if (truth.lastWatchedBefore(1_000 * (past[0]?.second ?? Infinity)) === -Infinity) past.length = 0
     past.push(sample)
     const delay = (bounds.slowRoundTrips * truth.sight.responseMs()) / 1_000
-    const look = { ...sample, application, limit, past, recordEvery: traffic?.every ?? 1, delay, retention }
+    const look = { ...sample, application, limit, past, facts, recordEvery: traffic?.every ?? 1, delay, retention }
     const knowsAges = !startedWithWrongClock(truth) || now >= watchedSince + 1_000 * (limit.maxLag + notice)
     const checks = fact.isHealthy
       ? [leavesAlone, seesRhythm]
@@ -279,7 +281,9 @@ function* seesRecovery(look: Look): Iterable<string> {
     ([{ topic }, { records, seconds }]) =>
       topic === application.unassignedTopic && (records > (limit.maxRecords ?? Infinity) || seconds > limit.maxLag),
   )
-  if (isAlerting && hasHeld(isWithinLimit) && !mayHaveSkippedAtStart(look) && !mayOweTopic)
+  // A poll can find the lag over its limit between two samples, just before a commit.
+  const staysWithinLimit = (): boolean => hasHeld(isWithinLimit) && look.facts.slice(-2 * poll).every(isWithinLimit)
+  if (isAlerting && staysWithinLimit() && !mayHaveSkippedAtStart(look) && !mayOweTopic)
     yield `broken: ${lagAlert} fires within the limit`
   const keepsUp = (each: Fact): boolean =>
     each.condition === 'working' && each.uncommittedAge <= application.setup.commitEvery
