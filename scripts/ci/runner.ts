@@ -72,12 +72,9 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
       if (result.hasPassed && !haveChanged && sources !== undefined) writeFileSync(passFileOf(step), sources)
     }
   }
-  const paired = due.filter(({ runs }) => runs === 'paired')
+  const { paired = [], alone = [], aside = [] } = Object.groupBy(due, ({ runs }) => runs)
   await Promise.all([work(paired, 'lower'), work(paired, 'upper')])
-  await work(
-    due.filter(({ runs }) => runs === 'alone'),
-    'all',
-  )
+  await Promise.all([work(alone, 'all'), work(aside, 'all')])
 
   // The details come last, because a long log may be cut to its tail.
   for (const [{ name }, { details }] of results)

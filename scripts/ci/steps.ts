@@ -9,8 +9,11 @@ export interface Step {
   readonly name: string
   /** The smallest set that has the step. */
   readonly in: StepSet
-  /** Two `paired` steps run at a time. The others follow, one at a time: they rebuild dist/, share tools, or judge times. */
-  readonly runs: 'paired' | 'alone'
+  /**
+   * Two `paired` steps run at a time. The `alone` steps follow, one at a time, because they rebuild dist/ or judge
+   * times. An `aside` step needs neither dist/ nor Kafka, so those run, one at a time, beside the first `alone` steps.
+   */
+  readonly runs: 'paired' | 'alone' | 'aside'
   readonly about: string
   readonly command: string
   /** The command takes vitest's flags. */
@@ -81,17 +84,17 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['long-outputs',          'release', 'paired', 'incidents, alerts, pages, the state file',   long('answers/ outputs/alerts/ outputs/metrics/ outputs/state-file/ outputs/web/')],
   ['drills-reference',      'release', 'paired', 'stopped and cut-off nodes on Kafka 2.6',     root(drills('reference'))],
   ['services',              'release', 'paired', 'mocks of managed services',                  long('suites/services/')],
+  ['integration-security',  'release', 'paired', 'TLS, authentication and addresses',          manual(integration('addresses ca-files certificates connections controller-listener hostile java-parsers kerberos logins named secured'))],
+  ['kubernetes-drains',     'release', 'paired', 'node drains',                                manual(kubernetes('drains public-reports'))],
   ['drills-degraded',       'release', 'paired', 'brokers that respond and do not work',       root(drills('degraded'))],
   ['drills-losses',         'release', 'paired', 'an unclean election, and a full disk',       root(drills('losses'))],
   ['harm',                  'release', 'paired', "a hung disk holds a broker's threads",       root(trial('harm hung-disk --arms one'))],
-  ['integration-security',  'release', 'paired', 'TLS, authentication and addresses',          manual(integration('addresses ca-files certificates connections controller-listener hostile java-parsers kerberos logins named secured'))],
+  ['integration-packages',  'release', 'alone',  'packages, upgrades and a fleet',             manual(integration('archive fleet installed package upgrades'))],
   ['consumers',             'release', 'alone',  'real consumers, broken and healthy',         suite('consumers')],
   ['nights',                'release', 'alone',  'random real faults, judged by clients',      suite('night')],
-  ['integration-packages',  'release', 'alone',  'packages, upgrades and a fleet',             manual(integration('archive fleet installed package upgrades'))],
-  ['chart',                 'release', 'alone',  'the rendered Helm chart',                    manual(root(suite('chart')))],
-  ['workflows',             'release', 'alone',  'the GitHub workflows, with actionlint',      root(shell('eval "$(scripts/chart-tools.sh)" && actionlint'))],
-  ['kubernetes-drains',     'release', 'alone',  'node drains',                                manual(kubernetes('drains public-reports'))],
-  ['image',                 'release', 'alone',  'the images, built and run with buildah',     root(shell('npm run suite -- image'))],
+  ['chart',                 'release', 'aside',  'the rendered Helm chart',                    manual(root(suite('chart')))],
+  ['workflows',             'release', 'aside',  'the GitHub workflows, with actionlint',      root(shell('eval "$(scripts/chart-tools.sh)" && actionlint'))],
+  ['image',                 'release', 'aside',  'the images, built and run with buildah',     root(shell('npm run suite -- image'))],
 
   ['stories-new',           'nightly', 'paired', 'random stories with the seeds of the day',   trial(`simulate --stories 250 --seed ${seedOfTheDay}`)],
   ['months-new',            'nightly', 'paired', 'healthy months with the seeds of the day',   trial(`simulate --months 30 --seed ${seedOfTheDay}`)],

@@ -135,13 +135,17 @@ it.each(['alone', 'paired'] as const)(
   },
 )
 
-it('runs two paired steps at a time, and the others after them', async () => {
-  const meets = (own: string, other: string) =>
-    step(own, `touch ${own}.tmp; until [ -e ${other}.tmp ]; do sleep 0.05; done; touch ${own}-done.tmp`, {
-      runs: 'paired',
-    })
-  const steps = [step('last', '[ -e a-done.tmp ] && [ -e b-done.tmp ]'), meets('a', 'b'), meets('b', 'a')]
-  expect(await run(steps)).toMatchObject({ code: 0 })
+/** A step that ends only once the step `other` has started. */
+const meets = (own: string, other: string, runs: Step['runs']) =>
+  step(own, `touch ${own}.tmp; until [ -e ${other}.tmp ]; do sleep 0.05; done; touch ${own}-done.tmp`, { runs })
+
+it.each(['alone', 'aside'] as const)('runs two paired steps at a time, and an %s step after them', async (runs) => {
+  const last = step('last', '[ -e a-done.tmp ] && [ -e b-done.tmp ]', { runs })
+  expect(await run([last, meets('a', 'b', 'paired'), meets('b', 'a', 'paired')])).toMatchObject({ code: 0 })
+})
+
+it('runs an aside step at the same time as an alone step', async () => {
+  expect(await run([meets('a', 'b', 'alone'), meets('b', 'a', 'aside')])).toMatchObject({ code: 0 })
 })
 
 const reportOf = (statuses: readonly string[], message = ''): string =>
