@@ -71,7 +71,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['types',                 'gate',    'paired', 'the type check',                             shell('npm run typecheck')],
 
   ['faults-broker',         'release', 'paired', 'a broker pauses, or cannot start',           trial('faults pause pauses failed-starts failed-disk')],
-  ['stories-fixed',         'release', 'paired', 'fixed stories, beside real runs',            simulator('real-runs fixed-stories check-beside own-connections incidents report-judge leaving')],
+  ['stories-fixed',         'release', 'paired', 'fixed stories, beside real runs',            simulator('real-runs fixed-stories check-beside own-connections incidents report-judge leaving refusing-leader')],
   ['stories-random',        'release', 'paired', 'more random stories',                        trial('simulate --stories 150 --seed 1001')],
   ['months',                'release', 'paired', 'healthy months must not page',               trial('simulate --months 12 --seed 1')],
   ['recordings-more',       'release', 'paired', 'replays with restarts, and of migrations',   long('suites/recordings/restarts. suites/recordings/migration.')],
