@@ -104,7 +104,7 @@ export function isUnread(commitHistory: CommitHistory, facts: SkipFacts): boolea
   if (facts.haveMembersLeft || hasStopped(commitHistory, commitHistory.waitedMs, facts)) return true
   return (
     hasBacklog(commitHistory, facts) &&
-    commitHistory.deleted > 2 * commitHistory.pace * (commitHistory.unmovedMs + commitHistory.intervalMs)
+    commitHistory.deleted > 2 * commitHistory.pace * (commitHistory.readableMs + commitHistory.intervalMs)
   )
 }
 
@@ -182,7 +182,7 @@ export function jumpOf(commitHistory: CommitHistory, step: number, facts: SkipFa
   if (isLongGap || !hasBacklog(commitHistory, facts) || (commitHistory.wasLate && !wasOvertaken)) return undefined
   // The step that reading alone would give. It is only an estimate: a consumer reads on from its buffer after the
   // deletion, and the number of commits between two polls varies.
-  const expected = commitHistory.pace * (commitHistory.unmovedMs + elapsedMs)
+  const expected = commitHistory.pace * (commitHistory.readableMs + elapsedMs)
   const excess = Math.round(step - expected)
   const wasAtLogStart = wasOvertaken || (retentionMs > 0 && commitHistory.ageMs >= retentionMs)
   const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))

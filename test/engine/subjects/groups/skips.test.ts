@@ -61,6 +61,17 @@ describe('records that are purged after their partition was offline', () => {
     expect(story.run(15).loss).toMatchObject({ kind: 'records_skipped' })
   })
 
+  it.each([
+    [1_200, 'records_skipped'],
+    [15, undefined],
+  ])('are lost if a consumer with a backlog cannot have read them: %i records', (deleted, kind) => {
+    const story = new Story().set({ committed: 7_000, reads: 1 }).run(120)
+    story.set({ reads: 0, isOffline: true }, 0).run(1_800)
+    const start = 7_120 + deleted
+    expect(story.set({ isOffline: false, start }, 0).run(15).loss?.kind).toBe(kind)
+    expect(story.set({ committed: start, reads: 1 }, 0).run(30).loss?.kind).toBe(kind)
+  })
+
   it('do not delay the report of a loss in another partition', () => {
     const story = new Story().run(120).set({ reads: 0 }).set({ isOffline: true }, 0).run(60)
     story.set({ start: story.partitions[1]?.end ?? 0 }, 1)
