@@ -154,8 +154,8 @@ export class Application {
 
   #resetOffsets(toEarliest: boolean): void {
     this.isHealthy &&= !toEarliest
+    if (!toEarliest && this.group.commits.size === 0) this.resetAfterExpiryAt = this.#cluster.now
     for (const partition of this.partitions) {
-      if (!toEarliest && !this.group.commits.has(partition)) this.resetAfterExpiryAt = this.#cluster.now
       const offset = toEarliest ? partition.log.start : partition.highWatermark
       this.group.commits.set(partition, { offset, stored: offset, at: this.#cluster.now })
       this.#positions.set(partition, offset)
