@@ -6,9 +6,12 @@ import { waitUntil } from '../helpers/wait.ts'
 const DEADLINE_MS = 120_000
 /** The keys whose values identify a record, such as a topic, a failover or a log file. */
 const IDENTITIES = new Set(['clusterId', 'id', 'name', 'topic', 'trouble', 'from', 'path', 'ino'])
+/** The parts of 2.0.0's state file that an upgrade converts to another form. upgrade-figures.ts checks their values. */
+const CONVERTED = /^incidentProgress\.draft\.(impact|facts\.fingerprint)$|^availability\b.*\.moreDays$/
 
 /** The path of every value, and each identity under the name of its top-level part. Other values change with time. */
 function contentsOf(value: unknown, path: readonly string[] = []): readonly string[] {
+  if (CONVERTED.test(path.join('.'))) return []
   if (Array.isArray(value)) return value.flatMap((item) => contentsOf(item, path))
   if (typeof value === 'object' && value !== null)
     return Object.entries(value).flatMap(([key, item]) => contentsOf(item, [...path, key]))
