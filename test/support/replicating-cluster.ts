@@ -3,6 +3,7 @@ import type { Configs } from '../../src/model/facts/configs.ts'
 import type { TargetState } from '../../src/model/facts/liveness.ts'
 import type { SlowResponses } from '../../src/model/facts/response-times.ts'
 import type { Reassignments } from '../../src/model/facts/topology.ts'
+import type { UnansweredRequest } from '../../src/model/facts/unanswered.ts'
 import type { State } from '../../src/engine/store.ts'
 import type { Degradation } from '../../src/engine/subjects/brokers/degraded.ts'
 import {
@@ -45,6 +46,8 @@ export class ReplicatingCluster {
   readonly unregistered = new Set<number>()
   /** Broker id -> its response times, if they are slow. */
   readonly slow = new Map<number, SlowResponses>()
+  /** Broker id -> a request that it has not answered. */
+  readonly unanswered = new Map<number, UnansweredRequest>()
   isBlocked: ReplicaRule = () => false
   /** How many records an out-of-sync replica copies in one poll. */
   catchUpRate: ReplicaRule<number> = () => Infinity
@@ -149,7 +152,9 @@ export class ReplicatingCluster {
     const probes = Object.fromEntries(this.#ids.map((id) => [id, this.probes.get(id) ?? up({ brokerIds })]))
     this.store.receives('topology', topology({ brokers: brokerIds, topics: { ...this.otherTopics, t } }))
     const slow = new Map([...this.slow].map(([id, times]) => [textOf(id), times]))
-    this.store.receives('liveness', { ...liveness(probes), ...(slow.size > 0 && { slow }) })
+    const unanswered = new Map([...this.unanswered].map(([id, request]) => [textOf(id), [request]]))
+    const delays = { ...(slow.size > 0 && { slow }), ...(unanswered.size > 0 && { unanswered }) }
+    this.store.receives('liveness', { ...liveness(probes), ...delays })
     const { view } = this.store.state
     if (view.configs?.value !== this.configs) this.store.receives('configs', this.configs)
     if (view.reassignments?.value !== this.reassignments) this.store.receives('reassignments', this.reassignments)

@@ -47,13 +47,19 @@ const spreadMs = 5_000
  * Returns the brokers that cause the bad links, by id. A broker is a candidate if its links to several peers are bad,
  * and none of its links in the same direction has worked since. A candidate is named only if it explains a link that no
  * other candidate explains. For example, two broken followers make their healthy leader a candidate too, and if all
- * links are bad then no broker stands out.
+ * links are bad then no broker stands out. A follower that `hangs` copies from no leader, however healthy, so its links
+ * are no evidence against its leaders.
  */
-export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[]): ReadonlyMap<number, CommonCause> {
+export function commonCauses(
+  bad: readonly BadLink[],
+  good: readonly GoodLink[],
+  hangs: (broker: number) => boolean = () => false,
+): ReadonlyMap<number, CommonCause> {
   const causes = new Map<number, CommonCause>()
   if (bad.length < minPeers) return causes
   const asFollower = unrefutedLinks('follower', bad, good)
-  const asLeader = unrefutedLinks('leader', bad, good)
+  const ofWorkingFollowers = bad.filter(({ follower }) => !hangs(follower))
+  const asLeader = unrefutedLinks('leader', ofWorkingFollowers, good)
   const linksOf = (id: number) => [...(asFollower.get(id) ?? []), ...(asLeader.get(id) ?? [])]
   const peerOf = (id: number, { follower, leader }: ReplicationLink): number => (follower === id ? leader : follower)
   const suspects = new Set(

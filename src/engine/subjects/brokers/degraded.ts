@@ -7,7 +7,7 @@ import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
 import type { Configs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
-import type { KnownBrokers } from '../../../model/facts/liveness.ts'
+import { respondingAddresses, type KnownBrokers } from '../../../model/facts/liveness.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { SlowResponses } from '../../../model/facts/response-times.ts'
 import { mapRows, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
@@ -33,6 +33,7 @@ import { isPortClosed, type BrokerVerdicts } from './brokers.ts'
 import { commonCauses, type BadLink, type CommonCause, type GoodLink } from './common-cause.ts'
 import { nextHungFollowers, type HungFollowers } from './hung-followers.ts'
 import { judgeSlowness, type SlowPeriods } from './slowness.ts'
+import { judgeUnanswered } from './unanswered.ts'
 import { firstMetadataMs, nextWithoutMetadata, type WithoutMetadata } from './without-metadata.ts'
 
 export type DegradedReason =
@@ -333,10 +334,11 @@ function nextCommits(before: CommitProgress | undefined, offsets: Offsets | unde
 
 function withReplicaEnds(
   history: DegradationHistory,
-  { view, brokers, failsOver }: DegradationInputs,
+  inputs: DegradationInputs,
   verdicts: PartitionVerdicts,
   isMember: (id: number) => boolean,
 ): DegradationHistory {
+  const { view, brokers, failsOver } = inputs
   const { replicas } = view
   const { partitions } = verdicts
   if (replicas?.value.layout !== partitions.layout) return history
@@ -355,12 +357,21 @@ function withReplicaEnds(
     const ends = replicas.value.byBroker.get(id)
     return brokers.get(id)?.state !== 'up' || (ends !== undefined && !hasOffsets(ends))
   }
-  const causes = nextCauses(history.causes, progress, isUnresponsive, replicas.at.mono)
+  const hangs = (id: number): boolean => history.notWriting.has(id) || hasStuckDiskRequest(inputs, id)
+  const causes = nextCauses(history.causes, progress, { isUnresponsive, hangs }, replicas.at.mono)
   const unprovenLinks = [
     ...failingLinks(progress),
     ...stillUnproven(history.unprovenLinks, progress, partitions, isUnresponsive),
   ]
   return { ...history, progress, causes, unprovenLinks }
+}
+
+/** Whether the broker responds to probes, but not to DescribeLogDirs, which reads its disks. */
+function hasStuckDiskRequest({ view, knownBrokers = new Map(), now }: DegradationInputs, id: number): boolean {
+  const liveness = view.liveness?.value
+  const address = respondingAddresses(knownBrokers, liveness).get(id)
+  const request = liveness && address !== undefined ? judgeUnanswered(liveness, address, now.mono) : undefined
+  return request?.isStuck === true && request.subject === 'log_dirs'
 }
 
 /**
@@ -399,11 +410,11 @@ function exemptReplicas(
 function nextCauses(
   before: DegradationHistory['causes'],
   progress: ReplicaProgress,
-  isUnresponsive: (id: number) => boolean,
+  { isUnresponsive, hangs }: Readonly<Record<'isUnresponsive' | 'hangs', (id: number) => boolean>>,
   now: number,
 ): DegradationHistory['causes'] {
   const causes = new Map<number, ConfirmedCause>()
-  for (const [id, cause] of commonCauses(failingLinks(progress), workingLinks(progress))) {
+  for (const [id, cause] of commonCauses(failingLinks(progress), workingLinks(progress), hangs)) {
     causes.set(id, { ...cause, confirmedAt: now })
   }
   for (const [id, known] of before) {

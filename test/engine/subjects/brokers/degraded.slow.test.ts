@@ -3,6 +3,7 @@ import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { adviceOf } from '../../../../src/answers/advice/step-text.ts'
 import { headlineOf } from '../../../../src/answers/status/findings.ts'
 import type { Configs } from '../../../../src/model/facts/configs.ts'
+import type { UnansweredRequest } from '../../../../src/model/facts/unanswered.ts'
 import { nextDegradationHistory } from '../../../../src/engine/subjects/brokers/degraded.ts'
 import type { CanaryVerdict } from '../../../../src/engine/subjects/canary/canary.ts'
 import { degradationOf } from '../../../../src/engine/judgement.ts'
@@ -78,6 +79,21 @@ it('does not blame the peers while the links of an isolated broker recover one b
   expect(symptomsOf(cluster.block('1<3 2<3').run(2))).toEqual([{ 3: 'isolated' }, '', ''])
   expect(symptomsOf(cluster.block('1<3').run(10))).toEqual([{ 3: 'isolated' }, '', ''])
   expect(symptomsOf(cluster.run(4))).toEqual([{}, '1<3', ''])
+})
+
+it.each<[why: string, request: Omit<UnansweredRequest, 'since'>, named: Record<number, string>, links: string]>([
+  [
+    'does not blame a leader whose followers have stuck disks',
+    { subject: 'log_dirs', isConfirmed: true },
+    {},
+    '2<1 3<1',
+  ],
+  ['blames it if the disk requests may be lost', { subject: 'log_dirs' }, { 1: 'not_fetched_from' }, ''],
+  ['blames it if other requests are stuck', { subject: 'configs', isConfirmed: true }, { 1: 'not_fetched_from' }, ''],
+])('%s', (_, request, named, links) => {
+  const cluster = new ReplicatingCluster('123 132')
+  for (const id of [2, 3]) cluster.unanswered.set(id, { ...request, since: cluster.store.now.mono })
+  expect(symptomsOf(cluster.block('2<1 3<1').run(10))).toEqual([named, links, ''])
 })
 
 it('says which end of a link has worked with another broker', () => {
@@ -269,6 +285,23 @@ describe("the canary's evidence", () => {
     expect(judged(calm)?.brokers.get(3)?.reason).toBe('not_writing')
     cluster.unregistered.add(3)
     expect(judged(calm)).toMatchObject({ brokers: new Map(), stopped: new Map([[3, 'not_writing']]) })
+  })
+
+  it.each<[notWriting: number[], blamesLeader: boolean]>([
+    [[], true],
+    [[1], true],
+    [[2], false],
+    [[2, 3], false],
+  ])('brokers 2 and 3 copy nothing from broker 1, and %j do not write: blames broker 1: %s', (ids, blamesLeader) => {
+    const { view, history, at: now } = new ReplicatingCluster('123 132').block('2<1 3<1').run(8).store.state
+    const { brokers, partitions } = history
+    const failing = new Map(ids.map((id) => [id, { ...failure, cause: 'leader_not_writing' as const }]))
+    const inputs = { view, now, brokers, partitions, partitionsBefore: partitions, rowsBefore: undefined }
+    const { causes } = nextDegradationHistory(
+      { ...history.degradation, causes: new Map() },
+      { ...inputs, canary: { ...calm, failing }, arrived: 'replicas', failsOver: true },
+    )
+    expect(causes.has(1)).toBe(blamesLeader)
   })
 
   it.each<[why: string, canary: Partial<CanaryVerdict>, blocked: string, named: Record<number, string>]>([
