@@ -1,5 +1,5 @@
 /** A request of the canary that gets no response: lost in the network, or blocked in the broker. */
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { degradedAdvice } from '../../../src/answers/advice/replication-faults.ts'
 import { headlineOf } from '../../../src/answers/status/findings.ts'
 import { canaryOutcomes } from '../../../src/engine/questions/canary/results.ts'
@@ -95,4 +95,34 @@ it("the canary's own repeated request is not a second symptom, but a probe that 
   expect(lacksSign(scene)).toBe(true)
   scene.probes[2] = down('hung')
   expect(lacksSign(wait(scene, 'no_response', 5))).toBe(false)
+})
+
+describe('a broker stops responding while its write is unanswered and other writes stall', () => {
+  function unresponsiveAfter(seconds: number, reason: 'timeout' | 'hung'): CanaryScene {
+    const scene = new CanaryScene().play(3).play(seconds, only(2, 'hangs'))
+    scene.probes[2] = down(reason)
+    return scene.play(20, only(2, 'hangs'))
+  }
+
+  function isUnproven({ state }: CanaryScene): boolean {
+    const roles = rolesOf(state, 2, { reason: 'not_writing', since: 0, partitions: 1 })
+    expect(state.judgement.degradation?.brokers.get(2)?.reason).toBe('not_writing')
+    return isOnlySeenByCanary(state, 2, { ...roles, blocksOthers: true })
+  }
+
+  it('proves no hang if connections time out at once, until the other leaders have dropped the broker', () => {
+    const scene = unresponsiveAfter(3, 'timeout')
+    expect(isUnproven(scene)).toBe(true)
+    scene.partitions[2] = { leader: 3, replicas: [3, 1, 2], isr: [3, 1] }
+    expect(isUnproven(scene.play(1, only(2, 'hangs')))).toBe(true)
+    scene.partitions[0] = { leader: 1, replicas: [1, 2, 3], isr: [1, 3] }
+    expect(isUnproven(scene.play(1, only(2, 'hangs')))).toBe(false)
+  })
+
+  it.each([
+    ['still accepts connections', 3, 'hung'],
+    ['had responded to probes for long', 15, 'timeout'],
+  ] as const)('proves a hang if the broker %s', (_, seconds, reason) => {
+    expect(isUnproven(unresponsiveAfter(seconds, reason))).toBe(false)
+  })
 })

@@ -7,6 +7,7 @@ import { suspectedRows } from '../../subjects/partitions/stalls.ts'
 import type { Situation } from '../../situation.ts'
 import { stillWorks, type DegradedBroker } from '../../subjects/brokers/degraded.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
+import { canaryPartitions } from '../../subjects/canary/causes.ts'
 import { canaryRows } from '../canary/results.ts'
 
 /**
@@ -44,6 +45,7 @@ export function isOnlySeenByCanary(situation: Situation, id: number, roles: Degr
   const { canary, degradation } = judgement
   const degraded = degradation?.brokers.get(id)
   if (degraded?.reason !== 'not_writing') return false
+  if (mayOnlyBeUnreachable(situation, id)) return true
   const isSeenByOthers =
     roles.blocksOthers ||
     roles.leadsStalled ||
@@ -52,6 +54,19 @@ export function isOnlySeenByCanary(situation: Situation, id: number, roles: Degr
     [...(canary?.failing.values() ?? [])].some(({ followers }) => followers.includes(id))
   const reportsDiskError = history.canary.writes.get(id)?.last?.error === 'storage_error'
   return !isSeenByOthers && !reportsDiskError && downReasonOf(judgement, id) !== 'hung'
+}
+
+/**
+ * Whether a fault of the exporter's network explains the unanswered write: the exporter lost its connections to the
+ * broker before the hang was established. Stalls then say nothing about this broker, because any member of the ISR may
+ * cause them. A real hang ends this doubt, because the leaders remove the broker from the ISRs of the canary's topic.
+ */
+function mayOnlyBeUnreachable({ judgement, history, view }: Situation, id: number): boolean {
+  const { canary } = judgement
+  const reason = downReasonOf(judgement, id)
+  if (canary === undefined || reason === undefined || reason === 'hung') return false
+  if (canary.failing.get(id)?.cause === 'leader_not_writing' || history.degradation.causes.has(id)) return false
+  return canaryPartitions(view.topology?.value, canary.topic).some(({ followers }) => followers.includes(id))
 }
 
 /** Whether the broker has dropped out of an ISR, unless it was already stuck long before `since` (Unix ms). */
