@@ -65,12 +65,14 @@ const symptomRules = {
   /**
    * A broker's failure explains a degraded broker that recovers within `minOutageMs` (5 s) after Kafka has dropped the
    * failed one, because writes wait for a failed follower until then. An unconfirmed failure explains no stall: writes
-   * do not wait for a broker that only the exporter cannot reach.
+   * do not wait for a broker that only the exporter cannot reach. A broker that merely does not respond explains no
+   * stuck replicas either, because those are measured between the other brokers.
    */
   waitsForLostBroker: (symptom, { kind, serverFailure, until }) =>
     serverFailure?.kind === 'broker' &&
     kind !== 'unconfirmed' &&
     symptom.degraded !== undefined &&
+    (hasExplanation(serverFailure) || traitsOf(symptom).about !== 'replication') &&
     symptom.seenUntil <= (serverFailure.givenUpAt ?? until) + minOutageMs,
 
   /** No ISR can change without a controller, so every broker that waits for one looks broken. */

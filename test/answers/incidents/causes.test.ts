@@ -99,6 +99,19 @@ it.each<[why: string, facts: Facts]>([
   ['a stall that outlasts a rejected certificate', { faults: [certificate], degraded: [notWriting(1, 20, 200)] }],
 ])('no rule hides %s', (_, facts) => expect(signRulesIn(facts)).toEqual([]))
 
+describe('an unresponsive broker whose failure is confirmed', () => {
+  const isolated = { ...notWriting(1, 0, 12), reason: 'isolated' } as const
+  const rulesFor = (degraded: IncidentRecord['degraded'][number], more: Partial<ServerFailure> = {}) =>
+    signRulesIn({ losses: [crash(2, 0, 60, { ...silent, confirmation: 'confirmed', ...more })], degraded: [degraded] })
+
+  it('does not explain the stuck replicas of another broker', () => expect(rulesFor(isolated)).toEqual([]))
+
+  it('explains them if they end when Kafka drops it', () =>
+    expect(rulesFor(isolated, { givenUpAt: isolated.until })).toEqual(['waitsForLostBroker']))
+
+  it('explains writes that wait', () => expect(rulesFor(notWriting(1, 0, 12))).toEqual(['waitsForLostBroker']))
+})
+
 const olderAddress = { ...fault('address_wrong', [3], 0, 300), isOlder: true }
 
 const bystanders: Readonly<Record<BystanderRule, Row>> = {
