@@ -499,9 +499,8 @@ function keepsCopies(question: Case): PremiseResult | undefined {
   const { situation, stop, running, effects } = question
   const objections = effects.partitions.filter(({ cause }) => onlyCopyCauses.includes(cause))
   if (objections.length > 0) return { objections }
-  const down = [...stop.brokers.difference(running)]
   const lastCopy =
-    lastRunningCopy(situation, running, question.held.brokers) ?? onlyCopyBesideRefusingLeader(situation, down)
+    lastRunningCopy(situation, running, question.held.brokers) ?? onlyCopyBesideRefusingLeader(situation, stop.brokers)
   if (lastCopy !== undefined) return fails(lastCopy)
   if (running.size > 0) {
     // If this premise cannot be confirmed, leave it out. The premise `metadata` or `replicas` already reports why.

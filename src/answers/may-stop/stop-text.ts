@@ -248,7 +248,7 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
     todo: keepDisk,
   }),
   last_readable_copy: (phrases) => ({
-    text: `every complete copy of ${phrases.partitions} is in an offline log directory, so ${phrases.brokers} may have all that is left`,
+    text: `no running broker is known to have a complete copy of ${phrases.partitions} on a working disk, so ${phrases.brokers} may have all that is left`,
     todo: keepDisk,
   }),
   last_running_copy: (phrases) => ({

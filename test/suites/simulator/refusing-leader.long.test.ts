@@ -1,22 +1,50 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { importOnWire } from '../../../testbed/simulator/bundle.ts'
 import { refusingLeaderStory } from '../../../testbed/simulator/stop-stories.ts'
+import type { Story } from '../../../testbed/simulator/story.ts'
 import type * as Suite from '../../../testbed/simulator/suite.ts'
 
 const { play } = await importOnWire<typeof Suite>('suite.ts')
 
+/** The answer for broker 3 every 4 s. */
+async function answersIn(story: Story): Promise<readonly string[]> {
+  const answers: string[] = []
+  await play(story, { skipsInvariants: true, sample: (_, exporter) => answers.push(exporter.mayStop('broker=3').text) })
+  return answers
+}
+
+const mayBeAllThatIsLeft = /^Not yet: no running broker is known to have a complete copy of .* broker 3 may have/
+
 // The judges alone would pass an exporter that always refuses.
-it.each([
-  { mode: 'elr', text: /^Not yet: broker 3 holds a complete copy of .*orders-1/ },
-  { mode: 'kraft', text: /^Yes/ },
-] as const)(
-  'beside a failed leader, a down broker is needed only if it is eligible ($mode)',
-  async ({ mode, text }) => {
-    let answer = ''
-    await play(refusingLeaderStory(mode), {
-      skipsInvariants: true,
-      sample: (_, exporter) => (answer = exporter.mayStop('broker=3').text),
+describe('a down broker beside a leader whose disk has failed, without a quorum', () => {
+  it.each([
+    { mode: 'elr', text: /^Not yet: broker 3 holds a complete copy of .*orders-1/ },
+    { mode: 'kraft', text: mayBeAllThatIsLeft },
+  ] as const)('is needed, whether or not it is eligible ($mode)', async ({ mode, text }) => {
+    const answers = await answersIn(refusingLeaderStory(mode))
+    expect(answers.at(-1)).toMatch(text)
+    // At 36 s, the disk's failure is known, and the leader's refusal is not confirmed yet.
+    expect(answers[8]).toMatch(mayBeAllThatIsLeft)
+  })
+
+  it('is needed while it starts', async () => {
+    const { setup, acts } = refusingLeaderStory('kraft')
+    const answers = await answersIn({
+      setup,
+      acts: [...acts, { after: 1, do: 'start', broker: 3 }, { after: 5, do: 'wait' }],
     })
-    expect(answer).toMatch(text)
-  },
-)
+    expect(answers.at(-1)).toMatch(/all that is left.*still starting/)
+  })
+
+  it.each([
+    { why: 'another replica is ready', replicas: '321 231', minIsr: 2 },
+    { why: 'it has no replica of the partitions of that leader', replicas: '13 2', minIsr: 1 },
+  ])('is not needed if $why', async ({ replicas, minIsr }) => {
+    const { setup, acts } = refusingLeaderStory('kraft')
+    const answers = await answersIn({
+      setup: { ...setup, combined: false, topics: [{ name: 'orders', replicas, minIsr }] },
+      acts: acts.flatMap((act) => (act.do === 'kill-voter' ? [act, { ...act, after: 1, voter: 2 }] : [act])),
+    })
+    expect(answers.at(-1)).toMatch(/^Yes/)
+  })
+})

@@ -5,10 +5,11 @@
 import { listHas, listOf } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { noLeader, type ReplicaEnds } from '../../../model/facts/topology.ts'
+import { isMember } from '../../subjects/brokers/details.ts'
 import { needsReplicas } from '../../subjects/partitions/table.ts'
-import type { GateSituation, Objection } from './objections.ts'
+import type { GateSituation, Objection, ObjectionCause } from './objections.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
-import { countAtLevel, reliability, type Replicas } from '../../subjects/redundancy/replicas.ts'
+import { levelOf, reliability, someMember, type Replicas } from '../../subjects/redundancy/replicas.ts'
 import { runningLeaders } from './pending-failover.ts'
 import { mayBeComplete } from './without.ts'
 
@@ -44,31 +45,45 @@ export function lastRunningCopy(
 }
 
 /**
- * Objects if one of the brokers `down` may have a complete copy of a partition whose only ready replica is a leader that
- * does not serve it. That leader's disk may have failed, which the metadata cannot show while there is no controller.
+ * Objects if one of the brokers `stopping` may have a partition's last readable copy. That is so if the only ready
+ * replica is on a leader that refuses the partition, or that has a failed disk which the metadata does not show.
+ * Without a controller, the metadata cannot show such a failure. Only brokers that are down or starting count, because
+ * the others need a quorum to stop.
  */
-export function onlyCopyBesideRefusingLeader(situation: GateSituation, down: readonly number[]): Objection | undefined {
-  const { replicas, health } = situation.judgement
-  const refusing = down.length === 0 ? [] : runningLeaders(situation).refusing
-  if (replicas === undefined || health === undefined || refusing.length === 0) return undefined
+export function onlyCopyBesideRefusingLeader(
+  situation: GateSituation,
+  stopping: ReadonlySet<number>,
+): Objection | undefined {
+  const { replicas, health, brokers, disks } = situation.judgement
+  const absent = [...stopping].filter((id) => !isMember(brokers.get(id)))
+  if (replicas === undefined || health === undefined || absent.length === 0) return undefined
   const { table } = replicas
-  const holdersAt = (row: number): readonly number[] =>
-    down.filter((id) => listHas(table.replicas, row, id) && mayBeComplete(replicas, row, id))
+  const { refusing } = runningLeaders(situation)
+  const failing = disks
+    .filter(({ broker, state }) => state !== 'filling' && brokers.get(broker)?.state === 'up')
+    .flatMap(({ broker }) => (table.offline.values.includes(broker) ? [] : [broker]))
+  if (refusing.length + failing.length === 0) return undefined
+  const leaderAt = (row: number): number => table.leader[row] ?? noLeader
+  const isRefused = (row: number): boolean =>
+    health.state[row] === states.unreachableLeader && refusing.includes(leaderAt(row))
   const rows = [...table.leader.keys()].filter(
     (row) =>
-      health.state[row] === states.unreachableLeader &&
-      refusing.includes(table.leader[row] ?? noLeader) &&
+      (isRefused(row) || failing.includes(leaderAt(row))) &&
       needsReplicas(table, row) &&
-      countAtLevel(replicas, row, reliability.ready) <= 1 &&
-      holdersAt(row).length > 0,
+      !someMember(replicas, row, (id) => id !== leaderAt(row) && levelOf(replicas, row, id) === reliability.ready),
   )
-  const [first] = rows
-  if (first === undefined) return undefined
-  return {
-    cause: 'only_copy',
-    brokers: [...new Set(rows.flatMap(holdersAt))],
-    partitions: { first, count: rows.length },
+  const objection = (cause: ObjectionCause, counts: (row: number, id: number) => boolean): Objection | undefined => {
+    const holdersAt = (row: number): readonly number[] =>
+      absent.filter((id) => id !== leaderAt(row) && listHas(table.replicas, row, id) && counts(row, id))
+    const held = rows.filter((row) => holdersAt(row).length > 0)
+    const [first] = held
+    if (first === undefined) return undefined
+    return { cause, brokers: [...new Set(held.flatMap(holdersAt))], partitions: { first, count: held.length } }
   }
+  return (
+    objection('only_copy', (row, id) => isRefused(row) && mayBeComplete(replicas, row, id)) ??
+    objection('last_readable_copy', () => true)
+  )
 }
 
 const holdersOf = memoize(
