@@ -12,6 +12,8 @@ export const bounds = {
   heapMs: 30_000,
   /** Time until the status shows a change of the open files: a search for the process, a count, and a poll. */
   openFilesMs: 40_000,
+  /** The interval at which a broker's process is read from its host. The cause of an exit may take that long to show. */
+  hostPollMs: 5_000,
   /** A leak that has lasted `afterMs` must page `noticeMs` before the limit. A young leak needs a trend first. */
   leakNotices: [
     { afterMs: 120_000, noticeMs: 60_000 },

@@ -8,6 +8,7 @@ import { overlaps, type Period } from '../../judges/periods.ts'
 import type { Injection } from '../../judges/reports/truth.ts'
 import { bounds } from '../bounds.ts'
 import type { GoodFact } from '../good-times.ts'
+import { canaryTopic } from '../story.ts'
 import type { Truth } from '../truth.ts'
 import { hadFullHeap } from './heaps.ts'
 import { hadRunOut } from './open-files.ts'
@@ -167,8 +168,8 @@ const continuesLoss = (fault: Injection, earlier: Injection): boolean =>
   earlier.servers.some((server) => fault.servers.includes(server))
 
 /**
- * Whether the fault shows only as a broken link of one of the brokers `ends`. So does the hung disk of a broker that
- * follows no other leader.
+ * Whether the fault looks like a broken link to one of the brokers `ends`. A hung disk looks like that if its broker
+ * follows only leaders in `ends`, and leads no partition of the canary. Only the canary shows that a leader hangs.
  */
 function looksLikeLinkOf({ cluster }: Truth, { type, servers }: Injection, ends: readonly string[]): boolean {
   if (type === 'network') return ends.some((end) => servers.includes(end))
@@ -176,7 +177,10 @@ function looksLikeLinkOf({ cluster }: Truth, { type, servers }: Injection, ends:
   const followed = cluster.partitions.filter(
     ({ replicas, leader }) => replicas.some(isIn(servers)) && !isIn(servers)(leader),
   )
-  return type === 'hung disk' && followed.every(({ leader }) => isIn(ends)(leader))
+  const leadsCanary = cluster.partitions.some(({ topic, leader }) => topic === canaryTopic && isIn(servers)(leader))
+  return (
+    type === 'hung disk' && !leadsCanary && followed.length > 0 && followed.every(({ leader }) => isIn(ends)(leader))
+  )
 }
 
 /**

@@ -136,18 +136,19 @@ export function* allFiguresAgree({ truth, outputs: { exporter, status } }: Momen
     const reported = sum(
       incidents.flatMap(({ topics }) => topics.flatMap((t) => (t.topic === topic ? t.unwritableMs : []))),
     )
-    const unlistedMs = briefOutagesMs(truth, topic) + afterGapsMs(incidents) + (mayBeOpening ? maxUnlistedMs : 0)
+    const unlistedMs = briefOutagesMs(truth, topic) + afterGapsMs(incidents, topic) + (mayBeOpening ? maxUnlistedMs : 0)
     if (reported > unwritableMs + sameMs || reported < unwritableMs - unlistedMs - sameMs)
       yield ['availability and the incidents differ', `${topic}: ${seconds(unwritableMs)} and ${seconds(reported)}`]
   }
 }
 
 /**
- * The most that availability can count right after the gaps in which incidents ended. The first verdicts after a gap may
- * be left over from before it, so an incident ignores them. They are a pause that is too short for an incident.
+ * The extra downtime that availability may count for a topic's incidents that ended while the exporter was not watching.
+ * A stale verdict can last until the first polls after the gap. Availability counts that time, and the incident does not.
  */
-function afterGapsMs(incidents: readonly Incident[]): number {
-  return incidents.filter(({ until, gaps }) => gaps.some(({ from }) => from === until)).length * bounds.togetherMs
+function afterGapsMs(incidents: readonly Incident[], topic: string): number {
+  const ofTopic = incidents.filter(({ topics }) => topics.some((each) => each.topic === topic))
+  return ofTopic.filter(({ until, gaps }) => gaps.some(({ from }) => from === until)).length * bounds.togetherMs
 }
 
 /** The most that availability can count for the outages that may be too brief for an incident. */

@@ -2,7 +2,7 @@
 import type { Application } from '../applications/application.ts'
 import type { Fact } from '../applications/truth.ts'
 import { bounds } from '../bounds.ts'
-import { nameOf } from '../kafka/cluster.ts'
+import { nameOf, type Partition } from '../kafka/cluster.ts'
 import { notice, sampleEveryMs } from './consumers.ts'
 import type { Moment, Objection } from './invariant.ts'
 
@@ -37,8 +37,8 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
       for (const unit of ['records', 'seconds'] as const) {
         const value = series.get(families[unit] + labels)
         // From outside, the first record after a gap may have been written at any time in that gap.
-        const hasResumed = partition.write === 'ok' && truth.chronicle.failures.some((f) => f.partition === partition)
-        const gapSeconds = unit === 'seconds' && (second > troubledAt || hasResumed) ? troubledSeconds : 0
+        const failedSeconds = lastFailureSeconds(truth, partition, age)
+        const gapSeconds = unit === 'records' ? 0 : second > troubledAt ? troubledSeconds : failedSeconds
         const [low, high] = rangeOf(truths, unit, application, isClear ? 0 : blurSeconds + gapSeconds)
         // While a group cannot commit, its lag is counted from the last commit that was read. It may have committed since.
         // Such a lag stays for as long as it is held.
@@ -49,10 +49,11 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
         const isFromGap = truths
           .map((lag) => 1_000 * (second - lag.seconds))
           .every((writtenAt) => writtenAt >= blindSince && writtenAt <= blindUntil)
-        // A process that starts during such a fault has no earlier high watermark. Its first lower bound is 0, so the
-        // middle of its bounds may be half of the lag.
+        // A process that starts while requests are lost has no earlier high watermark. It exports the midpoint of 0 and
+        // its upper bound, which can be half of the true lag.
         const hasStartedBlind = truth.cluster.watchedSince >= blindSince && truth.cluster.watchedSince <= blindUntil
-        const isHalved = unit === 'records' && !isClear && hasStartedBlind
+        const wasReadBlind = second - heldSeconds <= blindUntil / 1_000 + notice
+        const isHalved = unit === 'records' && !isClear && hasStartedBlind && wasReadBlind
         const least = isHalved ? Math.min(low, ...truths.map(({ records }) => records / 2)) : low
         const lowest = unit === 'seconds' && !isClear && heldSeconds <= notice && isFromGap ? 0 : least
         const what = `${groupId} in ${nameOf(partition)}: ${value} ${unit}, and not ${lowest} to ${highest}`
@@ -63,6 +64,13 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
       }
     }
   }
+}
+
+/** The length of the partition's last failure if it has ended within `age` seconds, and otherwise 0. */
+function lastFailureSeconds({ chronicle, cluster }: Moment['truth'], partition: Partition, age: number): number {
+  const failure = chronicle.failures.findLast((each) => each.partition === partition)
+  if (failure === undefined || partition.write !== 'ok' || cluster.now - failure.until > 1_000 * age) return 0
+  return (failure.until - failure.from) / 1_000
 }
 
 /** The values that count as one of these true lags. `blurSeconds` is how far apart a fault of the wire puts the readings. */

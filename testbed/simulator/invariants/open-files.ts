@@ -1,5 +1,4 @@
 /** Invariant 16, for open files: a leak pages in time and names its client, and nothing else pages. */
-import { usageIntervalMs } from '../../../src/model/facts/usage.ts'
 import { bounds } from '../bounds.ts'
 import type { Broker, Cluster } from '../kafka/cluster.ts'
 import { countAt, leakedAt, leakingAddress } from '../kafka/open-files.ts'
@@ -31,7 +30,7 @@ export function* leakPagesInTime({ truth: { cluster, exitedAt }, outputs }: Mome
   if (!doomed.every(({ id }) => paged.some(({ labels }) => labels['broker'] === String(id))))
     yield ['a leak of connections does not page in time', summary]
   // The probes show an exit at once. Its cause follows with the next reading from the broker's host.
-  const awaitsCause = cluster.now - exitedAt <= usageIntervalMs + bounds.logLineMs
+  const awaitsCause = cluster.now - exitedAt <= bounds.hostPollMs + bounds.logLineMs
   if (!awaitsCause && nextSteps[0]?.text.includes(leakingAddress) !== true)
     yield ['the first step does not name the leak', summary]
   for (const { id } of doomed.length === cluster.brokers.length ? doomed : []) {
