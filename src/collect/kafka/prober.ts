@@ -183,8 +183,10 @@ export class Prober<V> {
 
   /**
    * Probes over the existing connection. A failure there does not prove that the broker is down, so a new connection is
-   * tried next. The probe ends as soon as the connection closes, even while a later step of it waits in the broker's
-   * gate, because the earlier step's response would otherwise show a broker as up after its exit.
+   * tried next.
+   *
+   * The probe fails as soon as the connection closes. Otherwise, while its identity request waits in the gate, its
+   * earlier Metadata response would show an exited broker as up.
    */
   async #probeExistingConnection(connection: Connection): Promise<void> {
     const ended = Promise.withResolvers<Result<V>>()

@@ -137,7 +137,8 @@ export function nextProgress(
   date(progress, rules, reading, facts)
   if (!Number.isNaN(lag)) next.mayBeAborted = isUncertain && mayHaveReadAll(next, lag)
   if (next.mayBeAborted) progress.correctedWrittenAt = Number.NaN
-  // An outage lasts until the poll that shows a leader again. A gap in the polls counts as one poll interval of it.
+  // Count the time since the last poll as offline if either poll found no leader. Count at most one poll interval,
+  // because the partition may have been online during a gap.
   if (leader < 0 || next.leader < 0) next.offlineMs += Math.min(facts.elapsedMs, pollMs)
   next.offlineMs = Math.min(next.offlineMs, next.waitedMs)
 

@@ -134,7 +134,8 @@ function hasStopped(
     commitHistory.unmovedMs >= 0.9 * Math.max(pollMs, commitHistory.intervalMs)
       ? Math.min(commitHistory.pollGapMs, commitHistory.ageMs - commitHistory.waitedMs || 0)
       : 0
-  // The consumer could not advance while Kafka refused its commits or the partition was offline. The two often coincide.
+  // Subtract the time in which Kafka refused commits or the partition was offline. These periods often overlap, so only
+  // the longer one counts.
   const excusedMs = Math.max(graceMs, commitHistory.offlineMs)
   return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unobservedMs - excusedMs)
 }

@@ -22,7 +22,8 @@ export interface BrokerBaseline {
 
 /**
  * For how long a broker must be neither listed nor fenced to count as unregistered. The two lists come from different
- * polls, so a broker that stops or returns is briefly on neither. The fenced brokers may also come from a slow broker.
+ * polls, so a broker that stops or returns is briefly on neither. The list of fenced brokers can also be outdated by a
+ * slow broker's response time, so the wait includes `maxResponseMs`.
  */
 const unregisteredAfterMs = 15_000 + maxResponseMs
 
