@@ -20,6 +20,8 @@ export class Sight {
   blindSince = Infinity
   /** The last time at which a fault kept requests from getting a response. */
   blindUntil = -Infinity
+  /** The first and the last time at which a broker lost, blocked or delayed requests. */
+  readonly disturbed = { from: Infinity, until: -Infinity }
   /**
    * When writes first became slow at a broker that answers its probes promptly. Until the first such write is answered,
    * that broker cannot be distinguished from one with a hung disk.
@@ -64,6 +66,10 @@ export class Sight {
     if (brokers.some(({ faults }) => faults.some((fault) => fault.do !== 'slow-requests'))) {
       this.blindSince = Math.min(this.blindSince, now)
       this.blindUntil = now
+    }
+    if (brokers.some(({ faults }) => faults.length > 0)) {
+      this.disturbed.from = Math.min(this.disturbed.from, now)
+      this.disturbed.until = now
     }
     if (brokers.some(({ faults }) => faults.some(delaysWritesNotProbes))) this.slowWritesFrom ??= now
     for (const { id, hasFreeHandler } of brokers) if (!hasFreeHandler) this.handlersTakenAt.set(id, now)

@@ -3,6 +3,7 @@ import type { Application } from '../applications/application.ts'
 import type { Fact } from '../applications/truth.ts'
 import { bounds } from '../bounds.ts'
 import { nameOf, type Partition } from '../kafka/cluster.ts'
+import type { Sight } from '../sight.ts'
 import { notice, sampleEveryMs } from './consumers.ts'
 import type { Moment, Objection } from './invariant.ts'
 
@@ -43,7 +44,11 @@ export function* lagIsTrue({ truth, outputs }: Moment): Iterable<Objection> {
         // While a group cannot commit, its lag is counted from the last commit that was read. It may have committed since.
         // Such a lag stays for as long as it is held.
         const isStalled = unit === 'records' && second - heldSeconds <= stalledAt + notice
-        const highest = high + (isStalled ? partition.highWatermark - (truths[0]?.offset ?? 0) : 0)
+        const uncounted = isStalled ? partition.highWatermark - (truths[0]?.offset ?? 0) : 0
+        const writtenAt = 1_000 * (second - (truths.at(-1)?.seconds ?? 0))
+        const hasWaited = truths.every(({ secondsOfNext }) => secondsOfNext > 0)
+        const backdated = unit === 'seconds' && !isClear && hasWaited ? backdatedSeconds(truth.sight, writtenAt) : 0
+        const highest = high + uncounted + backdated
         // A record's time is interpolated between the polls around it. If requests were unanswered for long, and the
         // writes stopped meanwhile, the last records seem to be from the end of that gap.
         const isFromGap = truths
@@ -71,6 +76,15 @@ function lastFailureSeconds({ chronicle, cluster }: Moment['truth'], partition: 
   const failure = chronicle.failures.findLast((each) => each.partition === partition)
   if (failure === undefined || partition.write !== 'ok' || cluster.now - failure.until > 1_000 * age) return 0
   return (failure.until - failure.from) / 1_000
+}
+
+/**
+ * How much too old a record may seem that was written during a fault of the wire. The fault can cost the exporter a
+ * poll, and the record's time is then interpolated from an earlier one. `writtenAt` is in ms.
+ */
+export function backdatedSeconds(sight: Sight, writtenAt: number): number {
+  const { from, until } = sight.disturbed
+  return writtenAt < from || writtenAt > until ? 0 : Math.min(writtenAt - from, sight.maxAgeMs()) / 1_000
 }
 
 /** The values that count as one of these true lags. `blurSeconds` is how far apart a fault of the wire puts the readings. */
