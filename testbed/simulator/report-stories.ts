@@ -308,4 +308,14 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 18, do: 'wait' },
     ],
   },
+  /** The canary showed that both followers wrote nothing, and the report still blamed their healthy leader. */
+  'disks-of-both-followers-hang': {
+    setup: { mode: 'kraft', brokers: 3, topics: [{ name: 'orders', replicas: '123 132', minIsr: 1 }], canary: true },
+    acts: [
+      { after: 6, do: 'hang-disk', broker: 2 },
+      { after: 0, do: 'hang-disk', broker: 3 },
+      { after: 25, do: 'heal' },
+      { after: 20, do: 'wait' },
+    ],
+  },
 }

@@ -13,7 +13,7 @@ import type { Truth } from '../../../testbed/simulator/truth.ts'
 
 const { play } = await importOnWire<typeof Suite>('suite.ts')
 
-const story: Story = {
+const threeFailures: Story = {
   setup: { mode: 'kraft', brokers: 4, topics: [{ name: 'a', replicas: '124 234', minIsr: 1 }], shortTimeouts: true },
   acts: [
     { after: 6, do: 'kill', broker: 1 },
@@ -24,14 +24,14 @@ const story: Story = {
   ],
 }
 
-async function played(): Promise<readonly [Truth, Incident]> {
+async function played(story: Story): Promise<readonly [Truth, Incident]> {
   let last: readonly [Truth, Incident | undefined] | undefined
   await play(story, { sample: (truth, exporter) => void (last = [truth, exporter.incidents()[0]]) })
   if (last?.[1] === undefined) throw new Error('the story has no incident')
   return [last[0], last[1]]
 }
 
-const [truth, report] = await played()
+const [truth, report] = await played(threeFailures)
 const kindsOf = (objections: Iterable<Objection>): string[] => Array.from(objections, ([kind]) => kind)
 
 describe('the faults of a report', () => {
@@ -61,6 +61,25 @@ describe('the faults of a report', () => {
   ])('%s', (_, causes, expected) => {
     expect(kindsOf(checkFaults(truth, { ...report, causes, servers: [] }))).toEqual(expected)
   })
+})
+
+it.each<[why: string, hung: number[], seconds: number, canary: boolean, isAccepted: boolean]>([
+  ['two disks hang briefly', [2, 3], 13, false, true],
+  ['the canary shows them', [2, 3], 13, true, false],
+  ['they hang until a disk poll shows them', [2, 3], 50, false, false],
+  ['one disk hangs', [2], 13, false, false],
+])('a report blames the leader of hung followers: %s', async (_, hung, seconds, canary, isAccepted) => {
+  const [truth, report] = await played({
+    setup: { mode: 'kraft', brokers: 3, topics: [{ name: 'a', replicas: '123 132', minIsr: 1 }], canary },
+    acts: [
+      { after: 6, do: 'wait' },
+      ...hung.map((broker) => ({ after: 0, do: 'hang-disk' as const, broker })),
+      { after: seconds, do: 'wait' },
+    ],
+  })
+  const cause: Cause = { kind: 'not_fetched_from', at: report.from, servers: [{ kind: 'broker', id: '1' }], text: '' }
+  const objections = kindsOf(checkFaults(truth, { ...report, causes: [cause], servers: [] }))
+  expect(objections.includes('invented fault (not_fetched_from)')).toBe(!isAccepted)
 })
 
 describe('the ending of a report', () => {

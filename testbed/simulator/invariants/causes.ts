@@ -227,8 +227,30 @@ function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): It
   }
 }
 
-export function* checkFaults(truth: Truth, incident: Incident): Iterable<Objection> {
-  const period = periodOf(truth, incident)
+/**
+ * Restates an untrue "the leader was not serving followers" as broken links to those followers, if the disks of several
+ * of them hung. Both faults show the same offsets. Only the canary, or later a disk poll, distinguishes them.
+ */
+function withHungFollowers(truth: Truth, cause: Cause, period: Period): Cause {
+  const { brokers, partitions, isCanaryWriting, now } = truth.cluster
+  if (cause.kind !== 'not_fetched_from' || claimsOf(cause).every((claim) => isTrue(truth, claim, period))) return cause
+  const unseen = faultsIn(truth, period).filter(
+    ({ type, from, until }) =>
+      type === 'hung disk' &&
+      !(isCanaryWriting && truth.canarySince <= from) &&
+      Math.min(until, now) <= from + bounds.diskPollMs + bounds.resumeMs,
+  )
+  const isBlamed = (id: number): boolean => cause.servers.some((server) => server.id === String(id))
+  const followers = brokers
+    .filter(({ id }) => unseen.some(({ servers }) => servers.includes(`broker ${id}`)))
+    .filter(({ id }) => partitions.some(({ replicas }) => replicas.includes(id) && replicas.some(isBlamed)))
+    .map(({ id }) => ({ kind: 'broker' as const, id: String(id) }))
+  return followers.length < 2 ? cause : { ...cause, kind: 'link_broken', servers: [...cause.servers, ...followers] }
+}
+
+export function* checkFaults(truth: Truth, reported: Incident): Iterable<Objection> {
+  const period = periodOf(truth, reported)
+  const incident = { ...reported, causes: reported.causes.map((cause) => withHungFollowers(truth, cause, period)) }
   yield* checkFirstCause(truth, incident, period)
   yield* checkNoneInvented(truth, incident, period)
   yield* checkNoneMissing(truth, incident, period)
