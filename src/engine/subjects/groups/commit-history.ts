@@ -75,14 +75,6 @@ export class CommitHistory {
     return this.ageMs < this.unmovedMs ? this.ageMs : this.unmovedMs
   }
 
-  /**
-   * For how long the consumer can have been reading since the offset last moved. `offlineMs` may be too long by one poll
-   * interval at each end of the outage.
-   */
-  get readableMs(): number {
-    return this.unmovedMs - Math.max(0, this.offlineMs - 2 * pollMs)
-  }
-
   /** The age of the oldest record that the last commit left unread. */
   get backlogMs(): number {
     return Math.max(0, this.ageMs - this.waitedMs - this.pollGapMs)

@@ -104,7 +104,7 @@ export function isUnread(commitHistory: CommitHistory, facts: SkipFacts): boolea
   if (facts.haveMembersLeft || hasStopped(commitHistory, commitHistory.waitedMs, facts)) return true
   return (
     hasBacklog(commitHistory, facts) &&
-    commitHistory.deleted > 2 * commitHistory.pace * (commitHistory.readableMs + commitHistory.intervalMs)
+    commitHistory.deleted > 2 * commitHistory.pace * (commitHistory.unmovedMs + commitHistory.intervalMs)
   )
 }
 
@@ -114,11 +114,8 @@ export function isUnread(commitHistory: CommitHistory, facts: SkipFacts): boolea
  * Example: with a commit every 60 s, that takes 150 s. With no commit seen yet, it takes 40 s, and the oldest record
  * must be older than 15 min or than the group's limit.
  */
-function hasStopped(
-  commitHistory: CommitHistory,
-  waitedMs: number,
-  { groupIntervalMs, graceMs, maxLagMs }: SkipFacts,
-): boolean {
+function hasStopped(commitHistory: CommitHistory, waitedMs: number, facts: SkipFacts): boolean {
+  const { groupIntervalMs, graceMs, maxLagMs } = facts
   const expectedMs = commitHistory.expectedIntervalMs(groupIntervalMs)
   // Without a known commit interval, only the limit (2 h by default) says which pause is too long. But a retention of
   // one hour deletes records before that, so an age of 15 min is enough, unless the one wait that was seen explains
@@ -135,8 +132,8 @@ function hasStopped(
       ? Math.min(commitHistory.pollGapMs, commitHistory.ageMs - commitHistory.waitedMs || 0)
       : 0
   // Subtract the time in which Kafka refused commits or the partition was offline. These periods often overlap, so only
-  // the longer one counts.
-  const excusedMs = Math.max(graceMs, commitHistory.offlineMs)
+  // the longer one counts. An outage excuses no consumer with a backlog, because retention overtakes it meanwhile.
+  const excusedMs = Math.max(graceMs, hasBacklog(commitHistory, facts) ? 0 : commitHistory.offlineMs)
   return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unobservedMs - excusedMs)
 }
 
@@ -183,7 +180,7 @@ export function jumpOf(commitHistory: CommitHistory, step: number, facts: SkipFa
   if (isLongGap || !hasBacklog(commitHistory, facts) || (commitHistory.wasLate && !wasOvertaken)) return undefined
   // The step that reading alone would give. It is only an estimate: a consumer reads on from its buffer after the
   // deletion, and the number of commits between two polls varies.
-  const expected = commitHistory.pace * (commitHistory.readableMs + elapsedMs)
+  const expected = commitHistory.pace * (commitHistory.unmovedMs + elapsedMs)
   const excess = Math.round(step - expected)
   const wasAtLogStart = wasOvertaken || (retentionMs > 0 && commitHistory.ageMs >= retentionMs)
   const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))

@@ -61,15 +61,21 @@ describe('records that are purged after their partition was offline', () => {
     expect(story.run(15).loss).toMatchObject({ kind: 'records_skipped' })
   })
 
-  it.each([
-    [1_200, 'records_skipped'],
-    [15, undefined],
-  ])('are lost if a consumer with a backlog cannot have read them: %i records', (deleted, kind) => {
+  it('are lost if the consumer has a backlog', () => {
     const story = new Story().set({ committed: 7_000, reads: 1 }).run(120)
     story.set({ reads: 0, isOffline: true }, 0).run(1_800)
-    const start = 7_120 + deleted
-    expect(story.set({ isOffline: false, start }, 0).run(15).loss?.kind).toBe(kind)
-    expect(story.set({ committed: start, reads: 1 }, 0).run(30).loss?.kind).toBe(kind)
+    const start = 7_120 + 1_200
+    expect(story.set({ isOffline: false, start }, 0).run(15).loss?.kind).toBe('records_skipped')
+    expect(story.set({ committed: start, reads: 1 }, 0).run(30).loss?.kind).toBe('records_skipped')
+  })
+
+  it('are not lost if a consumer with a backlog read them while only the exporter got no offsets', () => {
+    const story = new Story().set({ committed: 1_000, reads: 0 })
+    const commit = (committed: number): Story => story.set({ committed }).run(15)
+    for (const committed of [1_600, 2_200, 2_800]) commit(committed).run(585)
+    commit(3_400).run(45).set({ isOffline: true }, 0).run(480)
+    story.set({ isOffline: false, start: 3_800 }, 0).run(60)
+    expect(commit(4_000).run(30).loss).toBeUndefined()
   })
 
   it('do not delay the report of a loss in another partition', () => {
