@@ -60,7 +60,7 @@ import {
 } from '../../engine/questions/what-if/objections.ts'
 import { areOthersReplicating } from './replicating.ts'
 import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
-import { lastRunningCopy, onlyCopyBesideRefusingLeader } from '../../engine/questions/what-if/running-copies.ts'
+import { lastRunningCopy, lastCopyBesideFailingLeader } from '../../engine/questions/what-if/running-copies.ts'
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
@@ -500,7 +500,7 @@ function keepsCopies(question: Case): PremiseResult | undefined {
   const objections = effects.partitions.filter(({ cause }) => onlyCopyCauses.includes(cause))
   if (objections.length > 0) return { objections }
   const lastCopy =
-    lastRunningCopy(situation, running, question.held.brokers) ?? onlyCopyBesideRefusingLeader(situation, stop.brokers)
+    lastRunningCopy(situation, running, question.held.brokers) ?? lastCopyBesideFailingLeader(situation, stop.brokers)
   if (lastCopy !== undefined) return fails(lastCopy)
   if (running.size > 0) {
     // If this premise cannot be confirmed, leave it out. The premise `metadata` or `replicas` already reports why.

@@ -36,6 +36,18 @@ describe('a down broker beside a leader whose disk has failed, without a quorum'
     expect(answers.at(-1)).toMatch(/all that is left.*still starting/)
   })
 
+  it('is needed if the disk of the other running replica has failed too', async () => {
+    const { setup, acts } = refusingLeaderStory('kraft')
+    const answers = await answersIn({
+      setup: { ...setup, combined: false, topics: [{ name: 'orders', replicas: '231', minIsr: 2 }] },
+      acts: acts.flatMap((act) => {
+        if (act.do === 'kill-voter') return [act, { ...act, after: 1, voter: 2 }]
+        return act.do === 'fail-disk' ? [act, { ...act, after: 0, broker: 1 }] : [act]
+      }),
+    })
+    expect(answers.at(-1)).toMatch(mayBeAllThatIsLeft)
+  })
+
   it.each([
     { why: 'another replica is ready', replicas: '321 231', minIsr: 2 },
     { why: 'it has no replica of the partitions of that leader', replicas: '13 2', minIsr: 1 },

@@ -46,31 +46,33 @@ export function lastRunningCopy(
 
 /**
  * Objects if one of the brokers `stopping` may have a partition's last readable copy. That is so if the only ready
- * replica is on a leader that refuses the partition, or that has a failed disk which the metadata does not show.
- * Without a controller, the metadata cannot show such a failure. Only brokers that are down or starting count, because
- * the others need a quorum to stop.
+ * replicas are on a leader that refuses the partition, or on brokers with a failed disk. Failed disks count only while
+ * no controller works, because the metadata otherwise shows which replicas they held. Only brokers that are down or
+ * starting are checked here. Without a controller, the premise `failover` already refuses the stop of a running broker.
  */
-export function onlyCopyBesideRefusingLeader(
+export function lastCopyBesideFailingLeader(
   situation: GateSituation,
   stopping: ReadonlySet<number>,
 ): Objection | undefined {
-  const { replicas, health, brokers, disks } = situation.judgement
+  const { replicas, health, brokers, disks, failsOver } = situation.judgement
   const absent = [...stopping].filter((id) => !isMember(brokers.get(id)))
   if (replicas === undefined || health === undefined || absent.length === 0) return undefined
   const { table } = replicas
   const { refusing } = runningLeaders(situation)
   const failing = disks
-    .filter(({ broker, state }) => state !== 'filling' && brokers.get(broker)?.state === 'up')
+    .filter(({ broker, state }) => !failsOver && state !== 'filling' && brokers.get(broker)?.state === 'up')
     .flatMap(({ broker }) => (table.offline.values.includes(broker) ? [] : [broker]))
   if (refusing.length + failing.length === 0) return undefined
   const leaderAt = (row: number): number => table.leader[row] ?? noLeader
   const isRefused = (row: number): boolean =>
     health.state[row] === states.unreachableLeader && refusing.includes(leaderAt(row))
+  const isReadyFollower = (row: number, id: number): boolean =>
+    id !== leaderAt(row) && !failing.includes(id) && levelOf(replicas, row, id) === reliability.ready
   const rows = [...table.leader.keys()].filter(
     (row) =>
       (isRefused(row) || failing.includes(leaderAt(row))) &&
       needsReplicas(table, row) &&
-      !someMember(replicas, row, (id) => id !== leaderAt(row) && levelOf(replicas, row, id) === reliability.ready),
+      !someMember(replicas, row, (id) => isReadyFollower(row, id)),
   )
   const objection = (cause: ObjectionCause, counts: (row: number, id: number) => boolean): Objection | undefined => {
     const holdersAt = (row: number): readonly number[] =>
