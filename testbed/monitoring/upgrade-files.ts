@@ -6,7 +6,10 @@ import { waitUntil } from '../helpers/wait.ts'
 const DEADLINE_MS = 120_000
 /** The keys whose values identify a record, such as a topic, a failover or a log file. */
 const IDENTITIES = new Set(['clusterId', 'id', 'name', 'topic', 'trouble', 'from', 'path', 'ino'])
-/** The parts of 2.0.0's state file that an upgrade converts to another form. upgrade-figures.ts checks their values. */
+/**
+ * The parts of 2.0.0's state file that an upgrade converts to another form, or drops because they are derived.
+ * upgrade-figures.ts checks the converted values.
+ */
 const CONVERTED = /^incidentProgress\.draft\.(impact|facts\.fingerprint)$|^availability\b.*\.moreDays$/
 
 /** The path of every value, and each identity under the name of its top-level part. Other values change with time. */

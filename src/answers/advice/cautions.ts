@@ -85,6 +85,8 @@ function obstacleText({ broker, obstacle, steps }: DegradedAdvice): string {
       return `${opening} until failover works again.`
     case 'canary_only':
       return `${opening} unless its disk hangs or clients fail too: only the canary shows this fault.`
+    case 'unreachable':
+      return `${opening} unless its disk hangs: only the exporter may be cut off from it.`
     case 'too_early':
       return `Broker ${broker} may only be slow. If nothing has changed in ten seconds, stop it, with kill -9 if the shutdown hangs.`
     case 'overloaded':

@@ -12,6 +12,7 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import {
   isOtherStallBeginning,
   isOnlySeenByCanary,
+  mayOnlyBeUnreachable,
   rolesOf,
   type DegradedRoles,
 } from '../../engine/questions/brokers/degraded-roles.ts'
@@ -56,6 +57,8 @@ export type StopObstacle =
   | { readonly kind: 'no_failover' }
   /** Only the canary's unanswered writes point to the broker. */
   | { readonly kind: 'canary_only' }
+  /** The canary's writes may be unanswered because the exporter cannot reach the broker. */
+  | { readonly kind: 'unreachable' }
   /** The symptoms have not lasted, so the broker may merely be slow. */
   | { readonly kind: 'too_early' }
   /** The broker's probes are slow, so an overload may explain its symptoms. A stop would move its load to the others. */
@@ -170,6 +173,7 @@ function adviseOn(
   if (obstacle !== undefined) return { ...advice, obstacle }
   if (situation.judgement.brokers.get(broker)?.slowness?.times.probeMs !== undefined)
     return { ...advice, obstacle: { kind: 'overloaded' } }
+  if (mayOnlyBeUnreachable(situation, broker)) return { ...advice, obstacle: { kind: 'unreachable' } }
   if (isOnlySeenByCanary(situation, broker, roles)) return { ...advice, obstacle: { kind: 'canary_only' } }
   if (degraded.isRecent === true) return { ...advice, obstacle: { kind: 'too_early' } }
   if (isOtherStallBeginning(situation, broker, roles)) return { ...advice, obstacle: { kind: 'other_stall' } }

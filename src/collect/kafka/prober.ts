@@ -185,8 +185,8 @@ export class Prober<V> {
    * Probes over the existing connection. A failure there does not prove that the broker is down, so a new connection is
    * tried next.
    *
-   * The probe fails as soon as the connection closes. Otherwise, while its identity request waits in the gate, its
-   * earlier Metadata response would show an exited broker as up.
+   * The probe fails as soon as the connection closes. Otherwise a broker could answer Metadata, exit while the identity
+   * request waits in the gate, and still be marked as up.
    */
   async #probeExistingConnection(connection: Connection): Promise<void> {
     const ended = Promise.withResolvers<Result<V>>()

@@ -4,7 +4,11 @@ import { degradedAdvice } from '../../../src/answers/advice/replication-faults.t
 import { headlineOf } from '../../../src/answers/status/findings.ts'
 import { canaryOutcomes } from '../../../src/engine/questions/canary/results.ts'
 import { hasOutage } from '../../../src/engine/tracking/faults/faults.ts'
-import { isOnlySeenByCanary, rolesOf } from '../../../src/engine/questions/brokers/degraded-roles.ts'
+import {
+  isOnlySeenByCanary,
+  mayOnlyBeUnreachable,
+  rolesOf,
+} from '../../../src/engine/questions/brokers/degraded-roles.ts'
 import { changeBlocker } from '../../../src/engine/questions/risks/change-blockers.ts'
 import type { CanaryError } from '../../../src/model/facts/canary.ts'
 import { down } from '../../../testbed/scenes/facts.ts'
@@ -105,9 +109,8 @@ describe('a broker stops responding while its write is unanswered and other writ
   }
 
   function isUnproven({ state }: CanaryScene): boolean {
-    const roles = rolesOf(state, 2, { reason: 'not_writing', since: 0, partitions: 1 })
     expect(state.judgement.degradation?.brokers.get(2)?.reason).toBe('not_writing')
-    return isOnlySeenByCanary(state, 2, { ...roles, blocksOthers: true })
+    return mayOnlyBeUnreachable(state, 2)
   }
 
   it('proves no hang if connections time out at once, until the other leaders have dropped the broker', () => {

@@ -45,7 +45,6 @@ export function isOnlySeenByCanary(situation: Situation, id: number, roles: Degr
   const { canary, degradation } = judgement
   const degraded = degradation?.brokers.get(id)
   if (degraded?.reason !== 'not_writing') return false
-  if (mayOnlyBeUnreachable(situation, id)) return true
   const isSeenByOthers =
     roles.blocksOthers ||
     roles.leadsStalled ||
@@ -57,15 +56,17 @@ export function isOnlySeenByCanary(situation: Situation, id: number, roles: Degr
 }
 
 /**
- * Whether a fault of the exporter's network explains the unanswered write: the exporter lost its connections to the
- * broker before the hang was established. Stalls then say nothing about this broker, because any member of the ISR may
- * cause them. A real hang ends this doubt, because the leaders remove the broker from the ISRs of the canary's topic.
+ * Whether the canary's write may be unanswered only because the exporter lost its connection to the broker, before
+ * writes had failed for long. Stalled partitions are then no evidence against the broker, because any ISR member can
+ * stall them. Returns false once the broker has left the canary's ISRs, as a hung broker does.
  */
-function mayOnlyBeUnreachable({ judgement, history, view }: Situation, id: number): boolean {
-  const { canary } = judgement
-  const reason = downReasonOf(judgement, id)
-  if (canary === undefined || reason === undefined || reason === 'hung') return false
-  if (canary.failing.get(id)?.cause === 'leader_not_writing' || history.degradation.causes.has(id)) return false
+export function mayOnlyBeUnreachable({ judgement, history, view }: Situation, id: number): boolean {
+  const { canary, degradation } = judgement
+  if (degradation?.brokers.get(id)?.reason !== 'not_writing') return false
+  const [reason, cause] = [downReasonOf(judgement, id), canary?.failing.get(id)?.cause]
+  const isUnreachable = reason === undefined ? cause === 'leader_unreachable' : reason !== 'hung'
+  if (!isUnreachable || cause === 'leader_not_writing' || history.degradation.causes.has(id)) return false
+  if (canary === undefined) return true
   return canaryPartitions(view.topology?.value, canary.topic).some(({ followers }) => followers.includes(id))
 }
 

@@ -47,8 +47,8 @@ const spreadMs = 5_000
  * Returns the brokers that cause the bad links, by id. A broker is a candidate if its links to several peers are bad,
  * and none of its links in the same direction has worked since. A candidate is named only if it explains a link that no
  * other candidate explains. For example, two broken followers make their healthy leader a candidate too, and if all
- * links are bad then no broker stands out. A follower that `hangs` copies from no leader, however healthy, so its links
- * are no evidence against its leaders.
+ * links are bad then no broker stands out. A follower that `hangs` copies nothing even from a healthy leader, so its
+ * links do not count against the leader.
  */
 export function commonCauses(
   bad: readonly BadLink[],

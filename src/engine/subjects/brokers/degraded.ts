@@ -13,7 +13,7 @@ import type { SlowResponses } from '../../../model/facts/response-times.ts'
 import { mapRows, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
 import { hasRealIsr } from '../../../model/facts/service.ts'
-import type { CanaryVerdict } from '../canary/canary.ts'
+import { leadersNotWriting, type CanaryVerdict } from '../canary/canary.ts'
 import { derive, type Memo } from '../memo.ts'
 import {
   judgeFlaps,
@@ -357,7 +357,8 @@ function withReplicaEnds(
     const ends = replicas.value.byBroker.get(id)
     return brokers.get(id)?.state !== 'up' || (ends !== undefined && !hasOffsets(ends))
   }
-  const hangs = (id: number): boolean => history.notWriting.has(id) || hasStuckDiskRequest(inputs, id)
+  const notWriting = leadersNotWriting(inputs.canary, view)
+  const hangs = (id: number): boolean => notWriting.has(id) || hasStuckDiskRequest(inputs, id)
   const causes = nextCauses(history.causes, progress, { isUnresponsive, hangs }, replicas.at.mono)
   const unprovenLinks = [
     ...failingLinks(progress),
