@@ -95,7 +95,9 @@ async function bench(partitions: number): Promise<void> {
     return total === topics.length + 1
   })
   const { href } = (await changes('?group=billing'))[0]?.undo ?? {}
-  const { id } = (await json<IncidentListJson>('/api/v1/incidents')).incidents[0] ?? {}
+  const newestIncident = async () => (await json<IncidentListJson>('/api/v1/incidents')).incidents[0]
+  await until('the incident has begun', async () => (await newestIncident()) !== undefined)
+  const { id } = (await newestIncident()) ?? {}
   const further = [
     '/api/v1/changes?group=billing',
     `/${href}`,
