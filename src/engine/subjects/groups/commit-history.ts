@@ -23,7 +23,7 @@ export class CommitHistory {
    * come at any time within the gap.
    */
   pollGapMs = 0
-  /** The part of `waitedMs` in which no leader of the partition responded, so that the consumer may have had to wait. */
+  /** The part of `waitedMs` in which no leader of the partition responded. The consumer may have had to wait then. */
   offlineMs = 0
   /** The age of the first record after the commit, even if Kafka has deleted it since. 0: there is none. */
   ageMs = Number.NaN
