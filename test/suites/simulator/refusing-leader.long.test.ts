@@ -15,6 +15,16 @@ async function answersIn(story: Story): Promise<readonly string[]> {
 
 const mayBeAllThatIsLeft = /^Not yet: no running broker is known to have a complete copy of .* broker 3 may have/
 
+it("a leader's failed log directory without replicas does not refuse a down broker while the quorum works", async () => {
+  const { setup, acts } = refusingLeaderStory('kraft')
+  const answers = await answersIn({
+    // Partition 0 is in the directory that does not fail.
+    setup: { ...setup, combined: false, topics: [{ name: 'orders', replicas: '23', minIsr: 1 }] },
+    acts: acts.filter((act) => act.do !== 'kill-voter'),
+  })
+  expect(answers.at(-1)).toMatch(/^Yes/)
+})
+
 // The judges alone would pass an exporter that always refuses.
 describe('a down broker beside a leader whose disk has failed, without a quorum', () => {
   it.each([

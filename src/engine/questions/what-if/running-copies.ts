@@ -46,21 +46,21 @@ export function lastRunningCopy(
 
 /**
  * Objects if one of the brokers `stopping` may have a partition's last readable copy. That is so if the only ready
- * replicas are on a leader that refuses the partition, or on brokers with a failed disk. Failed disks count only while
- * no controller works, because the metadata otherwise shows which replicas they held. Only brokers that are down or
- * starting are checked here. Without a controller, the premise `failover` already refuses the stop of a running broker.
+ * replicas are on a leader that refuses the partition, or on brokers with a failed disk. Failed disks do not count while
+ * a controller is known to work, because the metadata then shows which replicas they held. Only brokers that are down
+ * or starting are checked here. Without a controller, the premise `failover` already refuses to stop a running broker.
  */
 export function lastCopyBesideFailingLeader(
   situation: GateSituation,
   stopping: ReadonlySet<number>,
 ): Objection | undefined {
-  const { replicas, health, brokers, disks, failsOver } = situation.judgement
+  const { replicas, health, brokers, disks, controller } = situation.judgement
   const absent = [...stopping].filter((id) => !isMember(brokers.get(id)))
   if (replicas === undefined || health === undefined || absent.length === 0) return undefined
   const { table } = replicas
   const { refusing } = runningLeaders(situation)
-  const failing = disks
-    .filter(({ broker, state }) => !failsOver && state !== 'filling' && brokers.get(broker)?.state === 'up')
+  const failing = (controller?.up === true ? [] : disks)
+    .filter(({ broker, state }) => state !== 'filling' && brokers.get(broker)?.state === 'up')
     .flatMap(({ broker }) => (table.offline.values.includes(broker) ? [] : [broker]))
   if (refusing.length + failing.length === 0) return undefined
   const leaderAt = (row: number): number => table.leader[row] ?? noLeader
