@@ -86,7 +86,7 @@ function obstacleText({ broker, obstacle, steps }: DegradedAdvice): string {
     case 'canary_only':
       return `${opening} unless its disk hangs or clients fail too: only the canary shows this fault.`
     case 'unreachable':
-      return `${opening} unless its disk hangs: only the exporter may be cut off from it.`
+      return `${opening} unless its disk hangs: the fault may be in the exporter's connection to the broker.`
     case 'too_early':
       return `Broker ${broker} may only be slow. If nothing has changed in ten seconds, stop it, with kill -9 if the shutdown hangs.`
     case 'overloaded':

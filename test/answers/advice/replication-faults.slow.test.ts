@@ -396,6 +396,17 @@ describe('brokers that respond but do not work', () => {
     expect(headlineOf(situation).advice).toContain('only the canary shows this fault')
   })
 
+  it('does not kill a broker that the canary cannot reach, although other writes stall', () => {
+    const symptoms: Symptoms = { stalled: [0, 1], degraded: { 3: 'not_writing' } }
+    const situation = withSymptoms(cluster({ orders: inSync, canary: inSync }), {
+      ...symptoms,
+      failing: { 3: 'leader_unreachable' },
+    })
+    expect(stepsOf(situation)).toBe('check_broker 3 (not_writing)')
+    expect(headlineOf(situation).advice).toContain("the fault may be in the exporter's connection to the broker")
+    expect(stepsOf(state(inSync, { ...symptoms, failing: { 3: 'leader_not_writing' } })())).toContain('kill 3')
+  })
+
   it('does not count a replica that was stuck long before as a second symptom', () => {
     const situation = state(
       [on(3, 1, 2), { ...on(1, 2, 3), isr: [1, 2] }],

@@ -56,9 +56,9 @@ export function isOnlySeenByCanary(situation: Situation, id: number, roles: Degr
 }
 
 /**
- * Whether the canary's write may be unanswered only because the exporter lost its connection to the broker, before
- * writes had failed for long. Stalled partitions are then no evidence against the broker, because any ISR member can
- * stall them. Returns false once the broker has left the canary's ISRs, as a hung broker does.
+ * Whether a lost connection between the exporter and the broker may explain the canary's unanswered write. Stalled
+ * partitions are then no evidence against the broker, because any ISR member can stall them. Returns false if the hang
+ * was confirmed before the connection was lost, or if the broker is known to have left the canary's ISRs.
  */
 export function mayOnlyBeUnreachable({ judgement, history, view }: Situation, id: number): boolean {
   const { canary, degradation } = judgement

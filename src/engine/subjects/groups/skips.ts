@@ -132,7 +132,8 @@ function hasStopped(commitHistory: CommitHistory, waitedMs: number, facts: SkipF
       ? Math.min(commitHistory.pollGapMs, commitHistory.ageMs - commitHistory.waitedMs || 0)
       : 0
   // Subtract the time in which Kafka refused commits or the partition was offline. These periods often overlap, so only
-  // the longer one counts. An outage excuses no consumer with a backlog, because retention overtakes it meanwhile.
+  // the longer one counts. Offline time is not subtracted for a consumer with a backlog, because retention can delete
+  // its unread records while the partition is offline.
   const excusedMs = Math.max(graceMs, hasBacklog(commitHistory, facts) ? 0 : commitHistory.offlineMs)
   return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unobservedMs - excusedMs)
 }
