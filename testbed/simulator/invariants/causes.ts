@@ -229,7 +229,8 @@ function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): It
 
 /**
  * Restates an untrue "the leader was not serving followers" as broken links to those followers, if the disks of several
- * of them hung. Both faults show the same offsets. Only the canary, or later a disk poll, distinguishes them.
+ * of them hung at the same time. Both faults show the same offsets. Only the canary, or later a disk poll,
+ * distinguishes them.
  */
 function withHungFollowers(truth: Truth, cause: Cause, period: Period): Cause {
   const { brokers, partitions, isCanaryWriting, now } = truth.cluster
@@ -240,9 +241,10 @@ function withHungFollowers(truth: Truth, cause: Cause, period: Period): Cause {
       !(isCanaryWriting && truth.canarySince <= from) &&
       Math.min(until, now) <= from + bounds.diskPollMs + bounds.resumeMs,
   )
+  const together = unseen.filter((a) => unseen.some((b) => a !== b && a.from < b.until && b.from < a.until))
   const isBlamed = (id: number): boolean => cause.servers.some((server) => server.id === String(id))
   const followers = brokers
-    .filter(({ id }) => unseen.some(({ servers }) => servers.includes(`broker ${id}`)))
+    .filter(({ id }) => together.some(({ servers }) => servers.includes(`broker ${id}`)))
     .filter(({ id }) => partitions.some(({ replicas }) => replicas.includes(id) && replicas.some(isBlamed)))
     .map(({ id }) => ({ kind: 'broker' as const, id: String(id) }))
   return followers.length < 2 ? cause : { ...cause, kind: 'link_broken', servers: [...cause.servers, ...followers] }
