@@ -14,6 +14,9 @@ const incidentList = z.object({
   availability: z.object({ observedSeconds: z.number(), topics: z.array(topic) }),
 })
 
+/** A report's figures can be as old as the last poll. */
+const maxReportAgeSeconds = 15
+
 type Figure = readonly [name: string, value: number]
 
 /** The figures in a response of /api/v1/incidents that can only grow while an outage lasts. */
@@ -32,10 +35,16 @@ function figuresOf(response: unknown): readonly Figure[] {
   ]
 }
 
-/** Compares two responses of /api/v1/incidents. Returns a finding for each figure that has shrunk or vanished. */
-export function lostFigures(before: unknown, after: unknown): readonly string[] {
+/**
+ * Compares two responses of /api/v1/incidents that were requested `elapsedSeconds` apart. Returns a finding for each
+ * figure that has vanished or shrunk, and for each duration that has grown by more than that time.
+ */
+export function wrongFigures(before: unknown, after: unknown, elapsedSeconds: number): readonly string[] {
   const [saved, kept] = [figuresOf(before), new Map(figuresOf(after))]
-  const lost = saved.filter(([name, value]) => (kept.get(name) ?? -1) < value)
-  console.log(`  the reports keep ${saved.length - lost.length} of ${saved.length} figures`)
-  return lost.map(([name, value]) => `${name} was ${value}, and is ${kept.get(name) ?? 'missing'}`)
+  const wrong = saved.filter(([name, value]) => {
+    const growth = (kept.get(name) ?? -1) - value
+    return growth < 0 || (/^\w+Seconds /.test(name) && growth > elapsedSeconds + maxReportAgeSeconds)
+  })
+  console.log(`  the reports keep ${saved.length - wrong.length} of ${saved.length} figures`)
+  return wrong.map(([name, value]) => `${name} was ${value}, and is ${kept.get(name) ?? 'missing'}`)
 }

@@ -12,7 +12,7 @@ import { seriesOf } from './alerts.ts'
 import { startMonitoring } from './monitoring.ts'
 import { messageOf, type Message } from './message.ts'
 import { redirectedFile, startReceivers } from './receivers.ts'
-import { lostFigures } from './upgrade-figures.ts'
+import { wrongFigures } from './upgrade-figures.ts'
 import { fileWarningsIn, watchFile } from './upgrade-files.ts'
 
 export const DEADLINE_MS = 300_000
@@ -103,13 +103,15 @@ export async function startSite(cluster: Cluster, earlier: Release, directory: s
 
     /** Returns the findings about the stored files. `evidence` is a directory for the log and for copies of the files. */
     async replaceExporter(release: Release, evidence: string): Promise<readonly string[]> {
+      const startedAt = performance.now()
       const reports = await exporter.json('/api/v1/incidents')
       await exporter.stop()
       const files = [stateFile, ...(hasSidecars ? [] : [positionsFile])].map((file) => watchFile(file, evidence))
       const log = join(evidence, 'exporter.log')
       exporter = await launch(release, log)
       const losses = await Promise.all(files.map((lossesOf) => lossesOf()))
-      const figures = lostFigures(reports, await exporter.json('/api/v1/incidents'))
+      const upgraded = await exporter.json('/api/v1/incidents')
+      const figures = wrongFigures(reports, upgraded, (performance.now() - startedAt) / 1_000)
       return [...losses.flat(), ...figures, ...fileWarningsIn(readFileSync(log, 'utf8').split('\n'))]
     },
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lostFigures } from '../../../testbed/monitoring/upgrade-figures.ts'
+import { wrongFigures } from '../../../testbed/monitoring/upgrade-figures.ts'
 
 const response = (seconds: number, groups = [{ group: 'billing', stalledSeconds: 16 }]) => ({
   incidents: [
@@ -14,12 +14,18 @@ const response = (seconds: number, groups = [{ group: 'billing', stalledSeconds:
 })
 
 test('accepts figures that have stayed or grown', () => {
-  expect(lostFigures(response(135), response(140))).toEqual([])
+  expect(wrongFigures(response(135), response(140), 5)).toEqual([])
 })
 
 test('names a figure that has shrunk, and one that has vanished', () => {
-  expect(lostFigures(response(135), response(4, []))).toEqual([
+  expect(wrongFigures(response(135), response(4, []), 5)).toEqual([
     'unwritableSeconds of topic orders in incident a was 135, and is 4',
     'stalledSeconds of group billing in incident a was 16, and is missing',
+  ])
+})
+
+test('names a duration that has grown by more than the elapsed time', () => {
+  expect(wrongFigures(response(135), response(270), 60)).toEqual([
+    'unwritableSeconds of topic orders in incident a was 135, and is 270',
   ])
 })
