@@ -438,16 +438,17 @@ export function followerGone(act: string, until: string): readonly InLogs[] {
   return [{ since: act, until, shows: ['zk_learner_goodbye', 'zk_learner_handler_error'] }]
 }
 
-/** The last server starts an election that cannot finish. No session expires without a quorum. */
+/** The last server starts an election that cannot finish. */
 export function ensembleLost(act: string, until: string): readonly InLogs[] {
-  return [
-    {
-      since: act,
-      until,
-      shows: ['zk_reset_looking', 'zk_election_started'],
-      never: ['zk_session_expired', 'zk_election_done'],
-    },
-  ]
+  return [{ since: act, until, shows: ['zk_reset_looking', 'zk_election_started'], never: ['zk_election_done'] }]
+}
+
+/**
+ * No session expires without a quorum. Do not claim this for a leader that is cut off: it keeps leading until
+ * `syncLimit` has passed, and logs the expiry of each session that times out before then.
+ */
+export function sessionsStay(act: string, until: string): readonly InLogs[] {
+  return [{ since: act, until, never: ['zk_session_expired'] }]
 }
 
 export function ensembleBack(act: string): readonly InLogs[] {

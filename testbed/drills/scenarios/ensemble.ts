@@ -10,6 +10,7 @@ import {
   ensembleBack,
   ensembleLost,
   serverGone,
+  sessionsStay,
   backWith3,
   dataPlaneStays,
   DATA_PLANE,
@@ -99,7 +100,12 @@ function oneThenTwo(act: 'stop' | 'kill', forS: number): Omit<Scenario, 'name' |
       healthyAgain('start both'),
     ],
     holds: [dataPlaneStays(first, 'start both'), nothingMoves(first)],
-    logs: [...serverGone(first, second), ...ensembleLost(second, 'start both'), ...ensembleBack('start both')],
+    logs: [
+      ...serverGone(first, second),
+      ...ensembleLost(second, 'start both'),
+      ...sessionsStay(second, 'start both'),
+      ...ensembleBack('start both'),
+    ],
     // No broker is blamed. A ZooKeeper server has no controlled shutdown: from outside a stop and a kill look the same.
     failovers: [{ brokers: {}, zookeepers: [['unknown'], ['unknown']], faults: [first, second] }],
   }
