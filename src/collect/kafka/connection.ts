@@ -159,12 +159,16 @@ export class Connection extends RequestConnection {
     this.#events = events
   }
 
-  /** Opens the TCP connection, with TLS if configured. The caller must call `handshake` next. */
+  /**
+   * Opens the TCP connection, with TLS if configured. The caller must call `handshake` next. `tlsDeadlineMs` can give
+   * more time to a TLS handshake, once the server has accepted the connection.
+   */
   static async connect(
     target: Address,
     options: ConnectionOptions,
     events: ConnectionEvents,
     deadlineMs: number,
+    tlsDeadlineMs = deadlineMs,
   ): Promise<Result<Connection>> {
     const { slowTls } = options
     const secured = (tookMs: number, isLate: boolean): void => {
@@ -172,8 +176,11 @@ export class Connection extends RequestConnection {
       if (isLate) events.securedLate?.()
     }
     const connectMs = slowTls?.deadlineMs(target, deadlineMs) ?? deadlineMs
-    const { accepted } = events
-    const socket = await openSocket(target, options.tls, connectMs, { accepted, onSecured: slowTls && secured })
+    const socket = await openSocket(target, options.tls, connectMs, {
+      handshakeMs: Math.max(connectMs, tlsDeadlineMs),
+      accepted: events.accepted,
+      onSecured: slowTls && secured,
+    })
     if (!socket.ok && socket.failure.reason === 'refused') options.logins?.forgetOverdue(target)
     return socket.ok
       ? success(new Connection(socket.value, target, options, events))

@@ -71,6 +71,12 @@ const minConnectionAgeMs = 1_000
  */
 const hungReconnectMs = 10_000
 
+/**
+ * How many usual deadlines the first TLS handshake with an address may take. Any later hang has to outlast two
+ * deadlines, on the existing connection and on a new one. A JVM's first handshake can miss one, because it loads classes.
+ */
+const firstTlsDeadlines = 2
+
 /** Enough for a Metadata response that lists 10,000 brokers. */
 const maxFrameBytes = unauthenticatedFrameLimit
 
@@ -277,8 +283,11 @@ export class Prober<V> {
   }
 
   async #connect(): Promise<Result<Connection>> {
+    const isFirst = this.state === undefined && this.#lastConnectAt === -Infinity
     this.#lastConnectAt = this.#setup.clock().mono
-    const connected = await Connection.connect(this.#address, this.#options(), this.#events(), this.#waits.deadlineMs)
+    const { deadlineMs } = this.#waits
+    const tlsMs = isFirst ? firstTlsDeadlines * this.#setup.deadlineMs : deadlineMs
+    const connected = await Connection.connect(this.#address, this.#options(), this.#events(), deadlineMs, tlsMs)
     if (!connected.ok || !this.#closed) return connected
     connected.value.destroy()
     return closedByExporter

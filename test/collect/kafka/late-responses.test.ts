@@ -257,7 +257,9 @@ describe.each([2_000, 30_000])('a login that takes %i ms', (delayMs) => {
   })
 })
 
-it('a TLS handshake that takes 7 s gives later connections the time for it', async () => {
+/** A prober of a TLS listener. `delay.ms` is how long each new connection waits for its handshake. */
+async function withSlowTls(ms: number) {
+  const delay = { ms }
   const material = makeTlsMaterial()
   onTestFinished(() => material.remove())
   const { cert, key } = material.issue('server')
@@ -265,15 +267,37 @@ it('a TLS handshake that takes 7 s gives later connections the time for it', asy
   const proxy = net.createServer({ noDelay: true }, (client) => {
     const server = net.connect({ ...broker.address, noDelay: true }).on('error', () => undefined)
     client.on('error', () => undefined).on('close', () => server.destroy())
-    setTimeout(() => client.pipe(server).pipe(client), 7_000)
+    setTimeout(() => client.pipe(server).pipe(client), delay.ms)
   })
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void proxy.close())
   const address = { host: '127.0.0.1', port: (proxy.address() as net.AddressInfo).port }
   const options = { ...plain, tls: { ca: readFileSync(material.ca, 'utf8') }, slowTls: new SlowSteps() }
-  const watched = new TestProber(address, deadlineMs, options)
-  expect(settledMs(await watch(watched, 20_000), 'up')).toBeLessThan(17_000)
-  expect((await finished(Connection.open(address, options, {}, deadlineMs), 100)).ok).toBe(true)
-  broker.behaviours.every = silent
-  expect(settledMs(await watch(watched, 6_000), 'hung')).toBeLessThan(4_000)
+  return { broker, delay, address, options, watched: new TestProber(address, deadlineMs, options) }
+}
+
+describe('a slow TLS handshake', () => {
+  it('of 7 s gives later connections the time for it', async () => {
+    const { broker, address, options, watched } = await withSlowTls(7_000)
+    expect(settledMs(await watch(watched, 20_000), 'up')).toBeLessThan(17_000)
+    expect((await finished(Connection.open(address, options, {}, deadlineMs), 100)).ok).toBe(true)
+    broker.behaviours.every = silent
+    expect(settledMs(await watch(watched, 6_000), 'hung')).toBeLessThan(4_000)
+  })
+
+  it('of 2 s on the first connection is no hang, and does not delay the report of a later one', async () => {
+    const { broker, delay, watched } = await withSlowTls(2_000)
+    expect(new Set(await watch(watched, 5_000))).toEqual(new Set([undefined, 'up']))
+    expect(watched.failures).toEqual([])
+    broker.behaviours.every = silent
+    delay.ms = 60_000
+    expect(settledMs(await watch(watched, 6_000), 'hung')).toBeLessThan(4_000)
+    expect(watched.failures.at(-1)?.detail).toBe('no TLS handshake within 1500 ms')
+  })
+
+  it('that never ends on the first connection is a hang after two deadlines', async () => {
+    const { watched } = await withSlowTls(60_000)
+    expect(settledMs(await watch(watched, 6_000), 'hung')).toBeLessThan(4_000)
+    expect(watched.failures[0]?.detail).toBe('no TLS handshake within 3000 ms')
+  })
 })
