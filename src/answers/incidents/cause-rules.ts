@@ -65,9 +65,9 @@ const symptomRules = {
   /**
    * A broker's failure explains a degraded broker that recovers within `minOutageMs` (5 s) after Kafka has dropped the
    * failed one, because writes wait for a failed follower until then. An unconfirmed failure explains no stall: writes
-   * do not wait for a broker that only the exporter cannot reach. A broker that is only unresponsive (see
-   * `hasExplanation`) is not the cause of stuck replicas, because replicas count as stuck only between brokers that
-   * respond.
+   * do not wait for a broker that only the exporter cannot reach. A broker that is only unresponsive
+   * (`hasExplanation` is false) is not the cause of stuck replicas, because replicas count as stuck only between
+   * brokers that respond.
    */
   waitsForLostBroker: (symptom, { kind, serverFailure, until }) =>
     serverFailure?.kind === 'broker' &&

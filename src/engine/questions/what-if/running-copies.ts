@@ -46,9 +46,10 @@ export function lastRunningCopy(
 
 /**
  * Objects if one of the brokers `stopping` may have a partition's last readable copy. That is so if the only ready
- * replicas are on a leader that refuses the partition, or on brokers with a failed disk. Failed disks do not count while
- * a controller is known to work, because the metadata then shows which replicas they held. Only brokers that are down
- * or starting are checked here. Without a controller, the premise `failover` already refuses to stop a running broker.
+ * replicas are on a leader that refuses the partition, or on brokers with a failed disk. Such brokers are suspected only
+ * while no controller is known to work, because the metadata otherwise shows which replicas are offline. Only brokers
+ * that are down or starting are checked here. Without a controller, the premise `failover` already refuses to stop a
+ * running broker.
  */
 export function lastCopyBesideFailingLeader(
   situation: GateSituation,
