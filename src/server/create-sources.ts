@@ -263,7 +263,7 @@ export function createLogins(config: () => Config, view: () => View): Logins {
 /** Returns a factory for each source. Keep `settingsOf` in agreement with it. */
 export function creators(config: Config, access: ClusterAccess, deps: SourceDeps): Creators {
   const { kafka, zookeeper, logs, canary, topics, groups } = config
-  const { clock, trigger, alert, isZooKeeperLost, warn } = deps
+  const { clock, trigger, alert, isOneShot, isZooKeeperLost, warn } = deps
   const { servers: bootstrapServers, controllers } = kafka
   const { capacityShare, frameBudget } = access
   const { tickets } = access.brokers
@@ -274,7 +274,7 @@ export function creators(config: Config, access: ClusterAccess, deps: SourceDeps
     frameBudget,
     logins: options.authenticator && deps.logins,
   })
-  const brokerSetup = { connection: connectionTo(access.brokers), gates: deps.gates, clock }
+  const brokerSetup = { connection: connectionTo(access.brokers), gates: deps.gates, clock, isOneShot }
   const controllerConnection = kafka.controllerSecurity && connectionTo(access.controllers)
   const ensembleSetup = { ...zookeeper, tls: access.zookeeperTls, clock }
   const scheduling = (name: FactName) => ({
@@ -326,7 +326,7 @@ export function creators(config: Config, access: ClusterAccess, deps: SourceDeps
         ...brokerSetup,
         ...scheduling('configs'),
         isQuorumLost: isZooKeeperLost,
-        ensemble: deps.isOneShot === true ? undefined : { servers: zookeeper.servers, tls: access.zookeeperTls },
+        ensemble: isOneShot === true ? undefined : { servers: zookeeper.servers, tls: access.zookeeperTls },
         incidentBeganAt: deps.incidentBeganAt,
         exportedKeys: config.exportedTopicKeys,
         counters,

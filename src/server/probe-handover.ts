@@ -13,8 +13,11 @@ import { memoize } from '../model/helpers/memoize.ts'
 import type { View } from '../model/view.ts'
 import type { State } from '../engine/store.ts'
 
-/** Long enough for a probe to time out, and shorter than the time after which the last result goes stale. */
-const maxHoldBackMs = 3_000
+/**
+ * How long incomplete results are held back. It is long enough for a first probe to time out, which takes 3 s with TLS,
+ * and shorter than the time after which the last result goes stale.
+ */
+const maxHoldBackMs = 4_000
 
 export type HandoverOutcome =
   | { readonly kind: 'held_back' }

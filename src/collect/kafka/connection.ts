@@ -160,8 +160,8 @@ export class Connection extends RequestConnection {
   }
 
   /**
-   * Opens the TCP connection, with TLS if configured. The caller must call `handshake` next. `tlsDeadlineMs` can give
-   * more time to a TLS handshake, once the server has accepted the connection.
+   * Opens the TCP connection, with TLS if configured. The caller must call `handshake` next. `deadlineMs` limits the
+   * TCP connect. `tlsDeadlineMs` limits the connect and the TLS handshake together.
    */
   static async connect(
     target: Address,

@@ -41,6 +41,8 @@ export interface ProberSetup<V> extends WaitsSetup {
   readonly same: (a: V, b: V) => boolean
   /** Whether to check, while the probe's connection works, that a new one would work too. */
   readonly triesNewConnections?: boolean
+  /** Set for `check`, whose deadline already allows for a slow first response. */
+  readonly isOneShot?: boolean | undefined
   /** Called when the state of the address changes. */
   readonly changed: () => void
   /**
@@ -72,8 +74,9 @@ const minConnectionAgeMs = 1_000
 const hungReconnectMs = 10_000
 
 /**
- * How many usual deadlines the first TLS handshake with an address may take. Any later hang has to outlast two
- * deadlines, on the existing connection and on a new one. A JVM's first handshake can miss one, because it loads classes.
+ * How many usual deadlines the first TLS handshake with an address may take. A JVM's first handshake is slow, and can
+ * take longer than one deadline on a busy host. A later hang also takes two deadlines to show: one on the existing
+ * connection, and one on a new connection.
  */
 const firstTlsDeadlines = 2
 
@@ -286,7 +289,7 @@ export class Prober<V> {
     const isFirst = this.state === undefined && this.#lastConnectAt === -Infinity
     this.#lastConnectAt = this.#setup.clock().mono
     const { deadlineMs } = this.#waits
-    const tlsMs = isFirst ? firstTlsDeadlines * this.#setup.deadlineMs : deadlineMs
+    const tlsMs = isFirst && this.#setup.isOneShot !== true ? firstTlsDeadlines * this.#setup.deadlineMs : deadlineMs
     const connected = await Connection.connect(this.#address, this.#options(), this.#events(), deadlineMs, tlsMs)
     if (!connected.ok || !this.#closed) return connected
     connected.value.destroy()

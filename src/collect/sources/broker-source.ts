@@ -13,6 +13,8 @@ export interface BrokerSetup extends PoolSetup {
 
 export interface TimedBrokerSetup extends BrokerSetup {
   readonly clock: Clock
+  /** Set for `check`. */
+  readonly isOneShot?: boolean | undefined
 }
 
 /** Each source has its own pool, so that a large response does not delay other sources. */

@@ -1,8 +1,10 @@
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { CheckResult, FleetCheckResult } from '../../../src/commands/check/check-json.ts'
 import { runCheck } from '../../../src/commands/cli/check.ts'
 import { apiKeys } from '../../../src/collect/kafka/api.ts'
@@ -11,6 +13,7 @@ import { answer, FakeBroker, type Behaviour as BrokerBehaviour } from '../../../
 import { FakeZooKeeper, notServing, refuses, sends, silence, type Behaviour } from '../../support/fake-zookeeper.ts'
 import type { FakeTopic } from '../../../testbed/fake-kafka/protocol/replies.ts'
 import { requestedConfigs } from '../../../testbed/fake-kafka/protocol/requests.ts'
+import { makeTlsMaterial } from '../../outputs/web/http/tls-material.ts'
 import { useFastClock } from '../../support/stepped-clock.ts'
 
 const topicResource = 2
@@ -41,6 +44,7 @@ interface Setup {
   /** How each of three ZooKeeper servers responds to `srvr`. By default they have a quorum. */
   readonly zookeeper?: Behaviour | 'gone'
   readonly deniesTopicConfigs?: boolean
+  readonly tls?: { readonly cert: string; readonly key: string }
 }
 
 /** Three brokers in ZooKeeper mode. */
@@ -53,7 +57,7 @@ async function fakeCluster({ topics = [topic('orders', [1, 2, 3])], zookeeper, .
   const stopEnsemble = async (): Promise<void> => {
     await Promise.all(ensemble.map((server) => server.kill()))
   }
-  const brokers = await Promise.all([1, 2, 3].map(() => FakeBroker.start()))
+  const brokers = await Promise.all([1, 2, 3].map(() => FakeBroker.start(setup.tls && { tls: setup.tls })))
   opened.push({ stop: stopEnsemble }, ...brokers)
   const ofBroker = {
     'zookeeper.connect': ensemble.map(({ address }) => addressText(address)).join(),
@@ -355,6 +359,29 @@ describe('late facts', () => {
     const { server, brokers } = await fakeCluster({ topics: [topic('orders', [2, 3, 1])] })
     for (const broker of brokers.slice(from, to)) broker.behaviours.every = () => undefined
     expect(await json(server, '--timeout=12s')).toMatchObject({ exitCode: 2 })
+  })
+
+  it.each([
+    ['a leader', false],
+    ['the bootstrap server', true],
+  ])('do not prevent the report that %s completes no TLS handshake', async (_, isBootstrap) => {
+    const material = makeTlsMaterial()
+    onTestFinished(() => material.remove())
+    const { cert, key } = material.issue('server')
+    const tls = { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }
+    const { server, brokers } = await fakeCluster({ topics: [topic('orders', [3, 2, 1])], tls })
+    const frozen = createServer((socket) => socket.on('error', () => undefined).resume())
+    await once(frozen.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void frozen.close())
+    const { port } = frozen.address() as AddressInfo
+    for (const broker of brokers) {
+      const listed = broker.metadata.brokers.map((each) => (each.id === 3 ? { ...each, port } : each))
+      broker.metadata = { ...broker.metadata, brokers: listed }
+    }
+    const bootstrap = isBootstrap ? `--kafka.server=127.0.0.1:${port}` : server
+    expect(await json(bootstrap, '--timeout=12s', '--tls.enabled', `--tls.ca-file=${material.ca}`)).toMatchObject({
+      exitCode: 2,
+    })
   })
 
   it('of some clusters do not use up the time of the others', async () => {
