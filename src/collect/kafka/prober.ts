@@ -41,7 +41,10 @@ export interface ProberSetup<V> extends WaitsSetup {
   readonly same: (a: V, b: V) => boolean
   /** Whether to check, while the probe's connection works, that a new one would work too. */
   readonly triesNewConnections?: boolean
-  /** Set for `check`, whose deadline already allows for a slow first response. */
+  /**
+   * Whether the probe belongs to `check`. Its first TLS handshake then gets no extra time, because the deadline of
+   * `check` already allows for a slow first response.
+   */
   readonly isOneShot?: boolean | undefined
   /** Called when the state of the address changes. */
   readonly changed: () => void

@@ -13,7 +13,7 @@ export interface BrokerSetup extends PoolSetup {
 
 export interface TimedBrokerSetup extends BrokerSetup {
   readonly clock: Clock
-  /** Set for `check`. */
+  /** Whether the source belongs to `check`. Its probes then give a first TLS handshake no extra time. */
   readonly isOneShot?: boolean | undefined
 }
 
