@@ -15,6 +15,8 @@ const withoutCluster = {
   // The default is one worker fewer than cores, which would leave half of a two-core machine idle.
   maxWorkers: '100%',
 }
+// A slow or long test can take a minute beside other steps, and three times as long on a slow host.
+const heavy = { ...withoutCluster, testTimeout: 600_000, hookTimeout: 600_000 }
 // A file's name selects its suite. contributing/testing.md has the limits.
 const slow = 'test/**/*.slow.test.ts'
 const long = 'test/**/*.long.test.ts'
@@ -58,13 +60,13 @@ export default defineConfig({
           name: 'slow',
           include: [slow],
           sequence: { groupOrder: 1 },
-          ...withoutCluster,
+          ...heavy,
           // These files spend about half of their time waiting for sockets and child processes.
           maxWorkers: Math.max(4, availableParallelism()),
         },
       },
       // .ci/run gives these only the CPU time that other steps leave.
-      { test: { name: 'long', include: [long], sequence: { groupOrder: 2 }, ...withoutCluster, testTimeout: 600_000 } },
+      { test: { name: 'long', include: [long], sequence: { groupOrder: 2 }, ...heavy } },
       {
         test: {
           name: 'chart',

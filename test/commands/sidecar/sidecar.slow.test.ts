@@ -128,4 +128,4 @@ it('passes on a log from another time zone, with a password, across its restart 
   expect(
     [await exporter.text('/api/v1/status'), await exporter.text('/metrics'), ...exporter.lastLines].join(),
   ).not.toContain('s3cret')
-}, 300_000)
+})
